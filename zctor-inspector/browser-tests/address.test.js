@@ -36,7 +36,7 @@ browserTest("link, reload, Back and saved file show the same view, behind nginx 
     await sees(each, ".kinds [aria-pressed=true]", "Spawned");
     assert.equal(await frameNumber(each), 2);
     const time = await each.locator(".moment time").innerText();
-    assert.match(await each.title(), new RegExp(`^market · at ${time} · All well`));
+    assert.match(await each.title(), new RegExp(`^market · at ${time} · `));
   }
 
   // Typing, sorting and the move from one frame to the next were no steps.
@@ -54,8 +54,9 @@ browserTest("link, reload, Back and saved file show the same view, behind nginx 
 
 browserTest("moment that is gone says so, and no other moment is shown in its place", async (stage) => {
   const live = { ...healthyNews(), oldest: 10 };
+  const old = { ...live.frame, n: 11, at: 10, left_out: 4996 };
   // Frame 12 is from a run that has started since the last news.
-  const answers = { live, "frames/11": { ...live.frame, n: 11, at: 10 }, "frames/12": { ...live.frame, n: 12, at: 3 } };
+  const answers = { live, "frames/11": old, "frames/12": { ...live.frame, n: 12, at: 3 } };
   const page = await openMock(stage, answers, { path: "/#run=1&frame=9" });
   const reasons = {
     "run=1&frame=9": "no longer keeps",
@@ -81,10 +82,11 @@ browserTest("moment that is gone says so, and no other moment is shown in its pl
 
   const { promise: released, resolve: release } = Promise.withResolvers();
   await page.route(/frames\/11/, (route) => released.then(() => route.continue()));
-  await Promise.all([page.waitForRequest(/frames\/11/), go(page, "run=1&frame=11")]);
+  await Promise.all([page.waitForRequest(/frames\/11/), go(page, "run=1&frame=11&actor=777")]);
   assert.equal(await page.locator("#strip").count(), 0);
   release();
   assert.equal(await frameNumber(page), 11);
+  await sees(page, "#actor", /keeps only 4 of this moment's 5,000 actors.*Save/);
 });
 
 browserTest("text in the address stays text, and an event in it opens", async (stage) => {

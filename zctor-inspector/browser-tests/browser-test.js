@@ -9,7 +9,7 @@ after(async () => (await browser)?.close());
 
 export function browserTest(name, body) {
   test(name, { timeout: 600_000 }, async () => {
-    const stage = new Stage(await (browser ??= launch()));
+    const stage = new Stage(await (browser ??= launch()), { stopsClock: true });
     await body(stage).finally(() => stage.close());
   });
 }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { browserTest } from "./browser-test.js";
 import { crash, healthyNews, openMock, problem, ref, withProblems } from "./mock.js";
-import { address, click, frameNumber, press, row, sees, until } from "./support.js";
+import { address, click, frameNumber, passTime, press, row, sees, until } from "./support.js";
 
 /** @import { Page } from "playwright-core" */
 /** @import { Stage } from "./support.js" */
@@ -47,7 +47,7 @@ browserTest("crash of a killed program can be read and saved, even after the nex
   await sees(page, "#verdict.well", "All well");
   await press(page, "5");
   assert.equal(await page.locator(".event", { hasText: "corrupt" }).count(), 0);
-  await follow(page, "Show the run before");
+  await follow(page, "Show the earlier run");
   await sees(page, ".event", "corrupt");
 });
 
@@ -63,7 +63,7 @@ browserTest("unwatched page follows each restart and keeps one run, and no confi
   for (const [before, next] of ["12", "23"]) {
     await sees(page, "#verdict", `trouble ${before}`);
     start(next);
-    await sees(page, "#runs", `run before: trouble ${before}`);
+    await sees(page, "#runs", `earlier run: trouble ${before}`);
   }
   await click(page, "Discard it");
   assert.equal(await page.locator("#runs").count(), 0);
@@ -75,18 +75,79 @@ browserTest("unwatched page follows each restart and keeps one run, and no confi
   await sees(page, "#verdict", "The program has started again");
   await sees(page, "#actor h2", "bank");
   assert.equal(await page.locator("dialog[open], .controls").count(), 0);
+
+  // The new run has ended before the page has seen a frame of it.
+  await address(page, /run=3&actor=4$/);
+  await page.route(/api/, (route) => route.abort());
+  await follow(page, "Show the new run");
+  await sees(page, "#verdict", "No connection");
+  await sees(page, "#runs", /trouble 3.*Show the earlier run/);
+  await page.goBack();
+  await sees(page, "#actor h2", "bank");
+  await sees(page, "header button", "Save");
 });
+
+browserTest(
+  "reader of events or of a key stays with the run, and healthy runs leave the one with trouble",
+  async (stage) => {
+    const answers = { "store/causes": { causes: [], is_truncated: false } };
+    /** @param {string} instance @param {Live} live */
+    function start(instance, live = healthyNews()) {
+      const events = [crash(1, { level: "info", text: `event of ${instance}`, has_backtrace: false })];
+      const info = { ...live.info, instance, system: `run ${instance}` };
+      answers.live = { ...live, info, events, stores: [{ store: 0, kinds: [] }] };
+    }
+    start("1", withProblems(healthyNews(), problem({ text: "trouble 1" })));
+    const page = await openMock(stage, answers, { path: "/#tab=Events" });
+    await sees(page, ".event", "event of 1");
+    start("2");
+    await sees(page, "#verdict", "The program has started again");
+    await sees(page, ".event", "event of 1");
+    await follow(page, "Show the new run");
+    await sees(page, ".event", "event of 2");
+
+    await press(page, "0");
+    await follow(page, "Failed work");
+    await sees(page, "#lookup");
+    start("3");
+    await sees(page, "#verdict", "The program has started again");
+    await sees(page, "#lookup");
+    await follow(page, "Show the new run");
+    await sees(page, "#verdict", "All well");
+    start("4");
+    await sees(page, "h1", "run 4");
+    await follow(page, "Show the earlier run");
+    await sees(page, ".problem", "trouble 1");
+  },
+);
 
 browserTest("state and frames stay when the program has gone, or wants another token", async (stage) => {
   const detail = { watched_since: null };
   const state = { status: "shown", text: "charged: 31", cut: false };
-  const page = await openMock(stage, { live: healthyNews(), "actors/4": detail, "actors/4/state": state });
+  const answers = { live: healthyNews(), "actors/4": detail, "actors/4/state": state };
+  const page = await openMock(stage, answers);
   await row(page, "bank").click();
   await sees(page, "#actor pre", "charged: 31");
+  await press(page, "f");
+  // The chosen frame leaves the program's history.
+  const points = answers.live.points.slice(0, 2).map((point, index) => ({ ...point, n: 400 + index, at: 399 + index }));
+  const later = { ...answers.live, n: 401, oldest: 400, points, frame: { ...answers.live.frame, n: 401, at: 400 } };
+  await page.route(/since=31/, (route) => route.fulfill({ json: later }));
+  await page.route(/since=401/, (route) => route.fulfill({ json: { ...later, points: [] } }));
+  await page.locator("#strip[aria-valuemax='401']").waitFor();
   await page.route(/api/, (route) => route.abort());
+  await sees(page, ".notice", /2 moments and 0 events.*100,000 rows.*3,000 events/);
+  for (const each of [(await stage.saveAndOpen(page)).copy, page]) {
+    await each.locator("#strip").press(".");
+    assert.equal(await frameNumber(each), 401);
+    await each.locator("#strip").press(",");
+    assert.equal(await frameNumber(each), 31);
+  }
+  await click(page, "To the end");
   await sees(page, "[aria-label=State]", /as last read.*charged: 31/);
   await page.route(/api/, (route) => route.fulfill({ status: 401, json: { error: "token" } }));
   await sees(page, "#token");
+  assert.equal(await frameNumber(page), 401);
   await sees(page, "#actor pre", "charged: 31");
 });
 
@@ -97,7 +158,11 @@ browserTest("suspended program is not live, and Save and the strip use what the 
   await sees(page, ".mode.live");
   signal("SIGSTOP");
   // The request to save would time out only after the patience of this test.
-  const { copy } = await stage.saveAndOpen(page);
+  const isSilent = () => passTime(page, 5).then(() => page.locator(".mode:disabled").count());
+  const [{ copy }] = await Promise.all([
+    stage.saveAndOpen(page),
+    page.waitForRequest(/api\/save/).then(() => until(isSilent)),
+  ]);
   await sees(copy, ".axis", "lacks the pale moments");
   await sees(page, ".mode", "Last moment");
   await sees(page, ".axis", "lacks the pale moments");
@@ -105,7 +170,10 @@ browserTest("suspended program is not live, and Save and the strip use what the 
   await page.locator("#strip").press("Home");
   assert.ok(first > 3);
   assert.equal(await frameNumber(page), first);
+  await page.evaluate(() => void (location.hash = "frame=2"));
+  await sees(page, ".empty", "no copy of this moment");
   signal("SIGCONT");
+  assert.equal(await frameNumber(page), 2);
   await click(page, "Back to live");
   await sees(page, ".mode.live");
 });
@@ -113,8 +181,13 @@ browserTest("suspended program is not live, and Save and the strip use what the 
 browserTest("program is silent before its request has failed", async (stage) => {
   const page = await openMock(stage, { live: healthyNews() });
   await sees(page, ".mode.live");
-  await page.evaluate(() => void (window.fetch = () => new Promise(() => {})));
-  await page.clock.setFixedTime(Date.now() + 5000);
+  // A request that began earlier could still bring news.
+  await page.evaluate(() => {
+    const { promise, resolve } = Promise.withResolvers();
+    window.fetch = (url) => new Promise(() => url.pathname === "/api/live" && resolve());
+    return promise;
+  });
+  await passTime(page, 5);
   await sees(page, "#verdict.unknown", "No news for");
   await sees(page, ".notice", "suspended");
   await sees(page, ".mode", "Last moment");
@@ -130,35 +203,53 @@ browserTest("dead tree leads to the crashed child, its crash and its backtrace",
   await sees(page, "dialog pre", BACKTRACE);
 });
 
-browserTest("cited crash outlasts the limits of events and backtraces, and its frame is not offered", async (stage) => {
-  const live = withProblems(healthyNews(), problem({ who: ref(9, "cache"), text: "a dead tree", event: 1, since: 2 }));
-  live.oldest = 10;
-  live.events = Array.from({ length: 3100 }, (_, index) => crash(index + 1));
-  Object.assign(live.events[0], { frame: 3, actor: ref(9, "cache") });
-  const wholes = live.events.map((event) => [`events/${event.n}`, { ...event, backtrace: `0: shop::f${event.n}` }]);
-  const page = await openMock(stage, { live, ...Object.fromEntries(wholes) });
-  await click(page, "Inspect");
-  await sees(page, "#actor", /does not run.*a dead tree.*crash 1$/);
-  await click(page, "Backtrace");
-  await sees(page, "dialog pre", /shop::f1$/);
-  assert.equal(await page.locator("[title='Go to this moment'], dialog button:text('Go to')").count(), 0);
-  await press(page, "Escape");
-  await page.evaluate(() => void (location.hash = "event=3037"));
-  await sees(page, "dialog pre", "shop::f3037");
-  await page.evaluate(() => void (location.hash = "event=3036"));
-  await sees(page, "dialog pre", "shop::f3036");
-  await press(page, "Escape");
-  await page.waitForResponse(/api\/live/);
-  await page.waitForResponse(/api\/live/);
+browserTest(
+  "cited crash outlasts the limits of events and backtraces, and a failed backtrace holds up no other",
+  async (stage) => {
+    const live = withProblems(
+      healthyNews(),
+      problem({ who: ref(9, "cache"), text: "a dead tree", event: 1, since: 2 }),
+    );
+    live.oldest = 10;
+    live.events = Array.from({ length: 3100 }, (_, index) => crash(index + 1));
+    Object.assign(live.events[0], { frame: 3, actor: ref(9, "cache") });
+    const wholes = live.events.map((event) => [`events/${event.n}`, { ...event, backtrace: `0: shop::f${event.n}` }]);
+    const { "events/3100": newest, ...others } = Object.fromEntries(wholes);
+    const answers = { live, ...others };
+    const page = await openMock(stage, answers, { status: 500 });
+    await click(page, "Inspect");
+    await sees(page, "#actor", /does not run.*a dead tree.*crash 1$/);
+    await click(page, "Backtrace");
+    await sees(page, "dialog pre", /shop::f1$/);
+    assert.equal(await page.locator("[title='Go to this moment'], dialog button:text('Go to')").count(), 0);
+    await press(page, "Escape");
+    await page.evaluate(() => void (location.hash = "event=3037"));
+    await sees(page, "dialog pre", "shop::f3037");
+    await page.evaluate(() => void (location.hash = "event=3036"));
+    await sees(page, "dialog pre", "shop::f3036");
 
-  const { file } = await stage.saveAndOpen(page);
-  const saved = JSON.parse(/id="zctor-saved">(.*?)<\//.exec(await readFile(file, "utf8"))[1]);
-  assert.equal(saved.live.events.length, 3001);
-  assert.deepEqual(
-    Object.keys(saved.backtraces).filter((n) => n <= 3037),
-    ["1", "3037"],
-  );
-});
+    // The newest backtrace was the first request, and has failed.
+    const requests = [];
+    page.on("request", (request) => request.url().endsWith("events/3100") && requests.push(request));
+    await page.evaluate(() => void (location.hash = "event=3100"));
+    await sees(page, "dialog", /could not be loaded.*status 500/);
+    await page.waitForResponse(/api\/live/);
+    assert.equal(requests.length, 0);
+    answers["events/3100"] = newest;
+    await passTime(page, 15);
+    await sees(page, "dialog pre", "shop::f3100");
+    await press(page, "Escape");
+
+    // Backtrace 3036 was beyond the limit, and was dropped before the last request.
+    const { file } = await stage.saveAndOpen(page);
+    const saved = JSON.parse(/id="zctor-saved">(.*?)<\//.exec(await readFile(file, "utf8"))[1]);
+    assert.equal(saved.live.events.length, 3001);
+    assert.deepEqual(
+      Object.keys(saved.backtraces).filter((n) => n <= 3037),
+      ["1", "3037"],
+    );
+  },
+);
 
 browserTest("refusals lead to the actor that has stopped, and say so", async (stage) => {
   const { page } = await openTrouble(stage, "refusals");

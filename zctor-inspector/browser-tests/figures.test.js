@@ -7,7 +7,7 @@ import { click, press, row, sees } from "./support.js";
 
 const CASES = [
   { trouble: "errors", headline: "Db answers", label: "answered with an error" },
-  { trouble: "slow", headline: "time out", label: "timed out" },
+  { trouble: "slow", headline: /Db is too slow.*time out/, label: "timed out" },
 ];
 
 for (const { trouble, headline, label } of CASES) {

@@ -5,6 +5,8 @@ import { browserTest } from "./browser-test.js";
 import { press, sees } from "./support.js";
 
 browserTest("search finds idle keys of any text and opens them", async (stage) => {
+  // The page repeats a search by its clock.
+  stage.stopsClock = false;
   const { page, command } = await stage.demo();
   const keys = ["<script>alert(1)</script>", "", "غرفة 7", "long".repeat(5000)];
   for (const key of keys) command(`cart ${key}`);

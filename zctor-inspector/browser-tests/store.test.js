@@ -248,3 +248,36 @@ browserTest("problem of a store leads to its failed work, and the address follow
   await page.goBack();
   await sees(page, ".parts", "Database");
 });
+
+browserTest(
+  "store that opens late leaves the view, and its links keep the frame, the actor and the sort",
+  async (stage) => {
+    const answers = shop();
+    withProblems(answers.live, problem({ check: "store_dead_letters", text: "dead letters", detail: "of Order[7]" }));
+    const { live } = answers;
+    answers.live = healthyNews();
+    const page = await openMock(stage, answers);
+    const linked = await stage.open(new URL(ORDER_PATH, page.url()).href, page.context());
+    await row(linked, "bank").waitFor();
+    await page.locator("#verdict").click();
+    answers.live = live;
+    await sees(linked, "#lookup h2", "Order[7]");
+    await linked.close();
+    await address(page, /^#tab=Tree$/);
+    await sees(page, "dialog", "Checks");
+
+    const view = "sort.Nodes=Shards&run=1&frame=31&actor=4";
+    await page.evaluate((text) => void (location.hash = text), view);
+    for (const [role, name, place] of [
+      ["button", "Failed work", "dead-letters&"],
+      ["link", "Order[7]", "enum=Order&key=7&"],
+      ["link", 'Event["a&b #1"]', "enum=Event&key=[^&]+&"],
+      ["link", "Failed work", "dead-letters&"],
+      ["link", "Overview", ""],
+    ]) {
+      await sees(page, "#actor h2", "bank");
+      await page.getByRole(role, { name }).first().click();
+      await address(page, new RegExp(`^#${place}tab=Service&${view}$`));
+    }
+  },
+);

@@ -76,13 +76,23 @@ export async function frames(page, count) {
   await until(async () => (await newest()) >= first + count);
 }
 
+/** Moves the stopped clock of a page forward. */
+export function passTime(page, seconds) {
+  return page.evaluate((ms) => {
+    const now = Date.now() + ms;
+    Date.now = () => now;
+  }, seconds * 1000);
+}
+
 /** The programs and pages of one test. Script errors and breaches of the security policy fail it. */
 export class Stage {
   #cleanups = [];
   #errors = [];
 
-  constructor(browser) {
+  /** With `stopsClock`, a page never takes a slow machine for a silent program. Its timers still run. */
+  constructor(browser, { stopsClock = false } = {}) {
     this.browser = browser;
+    this.stopsClock = stopsClock;
   }
 
   /** Runs `cleanup` when the test ends. */
@@ -138,6 +148,7 @@ export class Stage {
   async context(options) {
     const context = await this.browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
     context.setDefaultTimeout(PATIENCE_MS);
+    if (this.stopsClock) await context.addInitScript((now) => void (Date.now = () => now), Date.now());
     context.on("weberror", (error) => this.#errors.push(error.error().stack));
     context.on("console", (line) => {
       if (line.type() === "error" && !line.text().startsWith("Failed to load resource")) this.#errors.push(line.text());

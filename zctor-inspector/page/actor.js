@@ -22,10 +22,6 @@ export function actorPanel({ id, name }, frame) {
   const causes = actor
     ? []
     : frame.health.problems.filter(({ who, hurts }) => [who, ...hurts].some((each) => each?.id === id));
-  const absent =
-    frame.left_out || frame.unlisted_keys
-      ? "It does not run at this moment, or is left out of it."
-      : "It does not run at this moment.";
   return h(
     "aside.side.actor.card",
     { id: "actor", tabindex: -1, "aria-label": "Actor" },
@@ -38,7 +34,7 @@ export function actorPanel({ id, name }, frame) {
       h(
         "p.dim",
         {},
-        actor ? `${actor.protocol} #${id}` : absent,
+        actor ? `${actor.protocol} #${id}` : whyAbsent(frame),
         parent && [" · child of ", actorLink(parent)],
         actor?.dedicated && " · own thread",
       ),
@@ -54,6 +50,15 @@ export function actorPanel({ id, name }, frame) {
     actor && state.detail && state.moment === null && detail(actor, state.detail),
     section("Events", null, events.length ? events.map(eventLine) : h("p.dim", {}, "No events.")),
   );
+}
+
+/** @param {Frame} frame */
+function whyAbsent({ actors, left_out, unlisted_keys }) {
+  if (left_out && state.moment !== null) {
+    const kept = `${number(actors.length)} of this moment's ${number(actors.length + left_out)} actors`;
+    return `The program keeps only ${kept}, and not this one. To share it, freeze the live page and use “Save”.`;
+  }
+  return `It does not run at this moment${left_out || unlisted_keys ? ", or is left out of it" : ""}.`;
 }
 
 /** @param {string} title @param {Content} note @param {Content} content */

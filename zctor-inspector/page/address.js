@@ -1,8 +1,8 @@
 // Keeps the address and the view equal, so that a link, a reload and Back show the same view.
 
 import { actorNamed, refreshActor, showEvent, withSelected } from "./actions.js";
-import { firstTab, fragment } from "./fragment.js";
-import { showExactly, travel } from "./history.js";
+import { firstTab, fragment, namesPlace } from "./fragment.js";
+import { OTHER_RUN, showExactly, travel } from "./history.js";
 import { searchKeysSoon } from "./key-search.js";
 import { poll } from "./poll.js";
 import { switchRun } from "./runs.js";
@@ -12,28 +12,29 @@ import { openPlace } from "./store.js";
 /** The pause between two changes of the address. Browsers refuse frequent ones, as a drag would cause. */
 const PAUSE_MS = 350;
 
-/** The view after the address was last read or written. */
-let known = "";
+/** The view after the address was last read or written, and its step for Back. */
+let known = { text: "", step: "" };
 /** What the page knew of the program at the last drawing. */
 let before = { instance: "", hasService: false, hasStores: false };
 let isReading = false;
 let pause = 0;
 
-/** Follows each drawing. Reads the address when the page has learned more of what it may name, or else writes it. */
+/** Follows each drawing. Reads the address when the page has learned more of what it names, or else writes it. */
 export function syncAddress() {
   if (isReading || !state.info || !state.newest) return;
   const now = { instance: state.info.instance, hasService: hasService(), hasStores: state.stores.length > 0 };
-  const hasLearned =
-    now.instance !== before.instance || now.hasService > before.hasService || now.hasStores > before.hasStores;
+  // An empty address names nothing, so it chooses the tab only once.
+  const isNewRun = now.instance !== before.instance && (!before.instance || location.hash !== "");
+  const hasOpened = now.hasService > before.hasService || now.hasStores > before.hasStores;
   before = now;
-  if (hasLearned) readAddress();
+  if (isNewRun || (hasOpened && namesPlace())) readAddress();
   else if (!pause) write();
 }
 
 function write() {
-  const next = fragment();
-  if (next === known || state.missing) return;
-  history[step(next) === step(known) ? "replaceState" : "pushState"](null, "", next || location.href.split("#")[0]);
+  const next = view();
+  if (next.text === known.text || state.missing) return;
+  history[next.step === known.step ? "replaceState" : "pushState"](null, "", next.text || location.href.split("#")[0]);
   known = next;
   pause = setTimeout(() => {
     pause = 0;
@@ -41,35 +42,24 @@ function write() {
   }, PAUSE_MS);
 }
 
-/**
- * Returns the part of a fragment whose change is a step for Back. Typing, sorting and dragging are none.
- * @param {string} text
- */
-function step(text) {
+/** Returns the fragment, and the part of it whose change is a step for Back. Typing, sorting and dragging are none. */
+function view() {
+  const text = fragment();
   const fields = new URLSearchParams(text.slice(1));
   const choices = ["run", "actor", "event", "enum", "key", "dead-letters"].map((name) => fields.get(name));
-  return JSON.stringify([fields.get("tab") ?? firstTab(), fields.has("frame"), choices]);
+  return { text, step: JSON.stringify([state.tab, fields.has("frame"), choices]) };
 }
 
 /** Shows the view that the address names. */
 export function readAddress() {
-  if (!state.newest) return;
   const fields = new URLSearchParams(location.hash.slice(1));
   isReading = true;
-  showRun(fields.get("run"));
+  if (switchRun(fields.get("run"))) void poll();
   // A run without news has its turn with the first ones.
   if (state.newest) show(fields);
   else before.instance = "";
-  known = fragment();
+  known = view();
   isReading = false;
-}
-
-/** @param {string | null} run an instance, or null for the present one */
-function showRun(run) {
-  const isOther = run === null ? state.connection === "replaced" : run === state.otherRun?.info?.instance;
-  if (!isOther) return;
-  switchRun();
-  void poll();
 }
 
 /** @param {URLSearchParams} fields */
@@ -83,10 +73,9 @@ function show(fields) {
   });
   openPlace(fields);
   if (fields.has("run") && fields.get("run") !== state.info?.instance) {
-    const missing = "The address is from another run of the program, which this page has not seen.";
-    return update({ ...withSelected(null), moment: 0, frame: null, missing });
+    return update({ ...withSelected(null), moment: 0, frame: null, missing: OTHER_RUN });
   }
-  if (fields.has("frame")) void showExactly(Number(fields.get("frame")));
+  if (fields.has("frame")) showExactly(Number(fields.get("frame")));
   else travel(null);
 
   const id = /^\d+$/.exec(fields.get("actor") ?? "");

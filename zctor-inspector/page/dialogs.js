@@ -173,6 +173,14 @@ function stack(backtrace) {
   ];
 }
 
+/** @param {number} n of the event */
+function whyNoBacktrace(n) {
+  if (state.backtraces.has(n)) return "The backtrace is no longer kept.";
+  if (state.connection !== "live") return "This page has no copy of the backtrace.";
+  const failure = state.backtraceFailures.get(n);
+  return failure ? `The backtrace could not be loaded, and is tried again. ${failure.text}` : "Loading the backtrace…";
+}
+
 /** @param {LogEvent} event */
 function eventBody({ n, actor, text, location, has_backtrace, frame }) {
   function goThere() {
@@ -180,12 +188,10 @@ function eventBody({ n, actor, text, location, has_backtrace, frame }) {
     travel(frame);
   }
   const backtrace = state.backtraces.get(n);
-  const lacking = state.connection === "live" ? "Loading the backtrace…" : "This page has no copy of the backtrace.";
-  const missing = backtrace === null ? "The backtrace is no longer kept." : lacking;
   return [
     h("p", {}, sentence(text)),
     location && h("p.dim", {}, h("code", {}, location)),
-    has_backtrace && (backtrace ? stack(backtrace) : h("p.dim", {}, missing)),
+    has_backtrace && (backtrace ? stack(backtrace) : h("p.dim", {}, whyNoBacktrace(n))),
     h(
       "div.tools",
       {},

@@ -4,8 +4,11 @@ import { json, RequestError } from "./client.js";
 import { state, update } from "./state.js";
 
 /** The limits, beside the events that are cited. A backtrace has at most 32 KiB. */
-const MOST_EVENTS = 3000;
+export const MOST_EVENTS = 3000;
 const MOST_BACKTRACES = 64;
+
+/** The pause before a failed request for a backtrace is repeated. */
+const RETRY_MS = 15_000;
 
 let loading = false;
 
@@ -35,28 +38,30 @@ export function eventsAfter(live) {
 
 /** Returns the next event whose backtrace is to be loaded, and drops the backtraces beyond the limit. */
 function nextWanted() {
-  const { backtraces, events, newest } = state;
+  const { backtraces, backtraceFailures, events, newest } = state;
   const panics = events.filter((event) => event.has_backtrace);
   const wanted = lastAndCited(panics, MOST_BACKTRACES, newest);
-  for (const n of backtraces.keys()) if (!wanted.some((event) => event.n === n)) backtraces.delete(n);
-  const lacking = wanted.filter((event) => !backtraces.has(event.n));
+  for (const byNumber of [backtraces, backtraceFailures])
+    for (const n of byNumber.keys()) if (!wanted.some((event) => event.n === n)) byNumber.delete(n);
+  const isDue = (/** @type {number} */ n) => Date.now() - (backtraceFailures.get(n)?.at ?? 0) >= RETRY_MS;
+  const lacking = wanted.filter(({ n }) => !backtraces.has(n) && isDue(n));
   return lacking.find((event) => event.n === openEvent()?.n) ?? lacking.at(-1);
 }
 
-/** Loads the missing backtraces, one at a time. After a failure, the next news start another attempt. */
+/** Loads the missing backtraces, one at a time. One that fails does not hold up the others. */
 export async function loadBacktraces() {
   if (loading) return;
   loading = true;
   for (let event; state.connection === "live" && (event = nextWanted());) {
-    const { backtraces } = state;
+    const { backtraces, backtraceFailures } = state;
     try {
       /** @type {LogEvent} */
       const whole = await json(`events/${event.n}`);
       // A program that has just started again has other events with the same numbers.
       backtraces.set(event.n, (whole.at === event.at && whole.backtrace) || null);
     } catch (error) {
-      if (!(error instanceof RequestError) || error.status !== 404) break;
-      backtraces.set(event.n, null);
+      if (error instanceof RequestError && error.status === 404) backtraces.set(event.n, null);
+      else backtraceFailures.set(event.n, { text: /** @type {Error} */ (error).message, at: Date.now() });
     }
     if (event.n === openEvent()?.n) update();
   }

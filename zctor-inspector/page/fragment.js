@@ -1,9 +1,9 @@
 // The view on the page as the fragment of an address, such as `#tab=Kinds&search=Cache&run=18c2f0a4e1&frame=412`.
 // internals/inspector-api.md lists the fields.
 
+/** @import { Place } from "./store.js" */
 import { openEvent } from "./evidence.js";
 import { hasService, SERVICE, state, TABS } from "./state.js";
-import { fragmentOf } from "./store.js";
 
 /** Returns the tab of an address that names none. */
 export function firstTab() {
@@ -31,9 +31,35 @@ export function viewFields() {
 
 /** Returns the fragment with its `#`, or an empty string for the view with which the page opens. */
 export function fragment() {
+  return joined(viewFields(), state.tab === SERVICE ? state.lookup?.place : null);
+}
+
+/**
+ * Returns a link to the tab "Service" that keeps the other choices, such as the frame and the actor.
+ * @param {Place | null} place null for the overview
+ */
+export function linkTo(place) {
   const fields = viewFields();
-  if (fields.size === 1 && state.tab === firstTab() && state.connection !== "saved") fields.delete("tab");
-  const place = state.tab === SERVICE && state.lookup && fragmentOf(state.lookup.place);
-  if (place) return fields.size > 0 ? `${place}&${fields}` : place;
-  return fields.size > 0 ? `#${fields}` : "";
+  fields.set("tab", SERVICE);
+  // A search belongs to the tab on which it began.
+  fields.delete("search");
+  return joined(fields, place) || "#";
+}
+
+/** @param {URLSearchParams} fields @param {Place | null} [place] */
+function joined(fields, place) {
+  if (fields.size === 1 && fields.get("tab") === firstTab() && state.connection !== "saved") fields.delete("tab");
+  const text = [place && placeFields(place), String(fields)].filter(Boolean).join("&");
+  return text && `#${text}`;
+}
+
+/** @param {Place} place */
+export function placeFields(place) {
+  const what = "key" in place ? new URLSearchParams({ enum: place.kind, key: place.key }) : "dead-letters";
+  return `${what}${state.stores.length > 1 ? `&store=${place.store}` : ""}`;
+}
+
+/** Returns true if the address names a key or the dead letters. */
+export function namesPlace() {
+  return /[#&](enum=|dead-letters)/.test(location.hash);
 }

@@ -1,18 +1,20 @@
-// Moves the page to a moment of the past. Frames that the page has seen stay readable after the program has gone.
+// Moves the page to a moment of the past. Frames that the page has kept stay readable after the program has gone.
 
 import { json, RequestError } from "./client.js";
-import { clamp } from "./format.js";
 import { state, toast, update } from "./state.js";
 
 /** The limit of actors, edges and variants in all kept frames together. */
-const MOST_ROWS = 100_000;
+export const MOST_ROWS = 100_000;
 
 const EXPIRED = "The program no longer keeps this moment.";
+export const OTHER_RUN = "The address is from another run of the program, which this page does not have.";
 
 let loading = false;
+/** The frames for which `loadMissing` has a request under way. @type {Set<number>} */
+const requested = new Set();
 
 /**
- * Keeps a frame, and drops those that are too old or too many.
+ * Keeps a frame, and drops those that are too old or too many, except for the chosen one.
  * @param {Frame} frame
  */
 export function keep(frame) {
@@ -20,7 +22,7 @@ export function keep(frame) {
   let rows = 0;
   for (const [n, { actors, graph, protocols }] of [...kept].reverse()) {
     rows += protocols.reduce((sum, each) => sum + each.messages.length, actors.length + graph.actor_edges.length);
-    if (rows > MOST_ROWS || n < state.points[0]?.n) kept.delete(n);
+    if (n !== state.moment && (rows > MOST_ROWS || n < state.points[0]?.n)) kept.delete(n);
   }
   kept.set(frame.n, frame);
 }
@@ -37,18 +39,27 @@ export function isReachable(n) {
  * Shows frame `n` or says why it is missing. Unlike `travel`, it shows no other frame, even for an instant.
  * @param {number} n
  */
-export async function showExactly(n) {
-  const frame = state.frame?.n === n ? state.frame : (state.kept.get(n) ?? null);
-  const lack = state.connection === "live" ? EXPIRED : "This page has no copy of this moment.";
-  update({ moment: n, frame, missing: frame || isReachable(n) ? "" : lack });
-  if (frame || state.missing) return;
+export function showExactly(n) {
+  update({ moment: n, frame: state.frame?.n === n ? state.frame : (state.kept.get(n) ?? null), missing: "" });
+  void loadMissing();
+}
+
+/** Loads the frame that the address names. All news start another attempt, unless the frame is gone permanently. */
+export async function loadMissing() {
+  const n = state.moment;
+  const isWanted = () => !state.frame && ![EXPIRED, OTHER_RUN].includes(state.missing);
+  if (n === null || !isWanted() || requested.has(n)) return;
+  if (!isReachable(n))
+    return update({ missing: state.connection === "live" ? EXPIRED : "This page has no copy of this moment." });
+  requested.add(n);
   const result = await fetchFrame(n).then(
-    (loaded) => ({ frame: loaded }),
+    (frame) => ({ frame, missing: "" }),
     (/** @type {Error} */ error) => ({
       missing: error instanceof RequestError && error.status === 404 ? EXPIRED : error.message,
     }),
   );
-  if (state.moment === n && !state.frame) update(result);
+  requested.delete(n);
+  if (state.moment === n && isWanted()) update(result);
 }
 
 /**
@@ -58,8 +69,8 @@ export async function showExactly(n) {
 export function travel(n) {
   if (n === null || !state.newest || n > state.newest.n)
     return update({ moment: null, frame: state.newest, missing: "" });
-  const wanted = clamp(n, state.points[0]?.n ?? n, state.newest.n);
-  const moment = state.connection === "live" ? wanted : nearestKept(wanted);
+  const mustLoad = state.connection === "live" && !state.kept.has(n);
+  const moment = mustLoad ? Math.max(n, state.points[0]?.n ?? n) : nearestKept(n);
   update({ moment, frame: state.kept.get(moment) ?? state.frame });
   void load();
 }

@@ -15,7 +15,7 @@ import { travel } from "./history.js";
 import { onPageKey } from "./keys.js";
 import { lists } from "./lists.js";
 import { nodes } from "./nodes.js";
-import { notices } from "./notices.js";
+import { notices, runNotice } from "./notices.js";
 import { empty } from "./parts.js";
 import { noticeSilence, poll } from "./poll.js";
 import { problems } from "./problems.js";
@@ -59,12 +59,12 @@ function drawPage() {
 
 function body() {
   const { frame, selected, connection } = state;
-  if (state.missing) return missingMoment();
-  if (!frame) return connection === "lost" && empty(state.failure, "Trying again.");
+  if (state.missing) return [runNotice(), missingMoment()];
+  if (!frame) return [runNotice(), connection === "lost" && empty(state.failure, "Trying again.")];
   const side = selected ? actorPanel(selected, frame) : state.tab === "Tree" && lists(frame);
   const parts = [figures(frame), h("main", {}, tabs(frame), side)];
   // The tables of a service say more than the figures of its runtime.
-  return [strip(frame), notices(frame), problems(frame), hasService() ? parts.reverse() : parts];
+  return [strip(frame), runNotice(), notices(frame), problems(frame), hasService() ? parts.reverse() : parts];
 }
 
 function missingMoment() {

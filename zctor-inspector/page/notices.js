@@ -1,15 +1,17 @@
 // The notices below the first line, which say why the page is not live or not complete.
 
 import { h } from "./dom.js";
+import { MOST_EVENTS } from "./evidence.js";
 import { number, plural } from "./format.js";
 import { lastingFields } from "./fragment.js";
+import { MOST_ROWS } from "./history.js";
 import { sentence } from "./parts.js";
 import { clock, dateOf, state, update } from "./state.js";
 
 /** @param {Frame} frame */
 export function notices(frame) {
   const { connection, info, newest } = state;
-  const readable = "The moments that this tab has seen can still be read and saved.";
+  const readable = whatIsKept();
   const texts = [
     connection === "silent" && `The program sends no news: it may be suspended or overloaded. ${readable}`,
     connection === "lost" && `${state.failure} Trying again. ${readable}`,
@@ -22,30 +24,34 @@ export function notices(frame) {
       `This moment keeps the ${plural(frame.actors.length, "actor")} that matter most; ${number(frame.left_out)} are left out.`,
     frame.cut && "This moment was too large for the history: its quietest edges and messages are left out.",
   ];
-  return [otherRun(readable), texts.map((text) => text && h("p.notice", {}, sentence(text)))];
+  return texts.map((text) => text && h("p.notice", {}, sentence(text)));
 }
 
-/**
- * Leads from the present run to the one before, and back.
- * @param {string} readable
- */
-function otherRun(readable) {
-  const { info, newest } = state.otherRun ?? {};
-  if (!info) return null;
+function whatIsKept() {
+  const kept = `${plural(state.kept.size, "moment")} and ${plural(state.events.length, "event")}`;
+  const limits = `${number(MOST_ROWS)} rows of all moments, and ${number(MOST_EVENTS)} events`;
+  return `You can still read and save ${kept}: a tab keeps the last ${limits}.`;
+}
+
+/** Leads from the present run to the earlier one, and back. It needs no frame, because a run may end without one. */
+export function runNotice() {
   const fields = lastingFields();
-  if (state.connection === "replaced") {
+  if (state.presentRun) {
     const link = h("a.accent", { href: `#${fields}` }, "Show the new run");
-    return h("p.notice", { id: "runs" }, `This is the run before the program's last start. ${readable} `, link);
+    return h("p.notice", { id: "runs" }, `This is a run before the program's last start. ${whatIsKept()} `, link);
   }
+  const { info, newest } = state.earlierRun ?? {};
+  if (!info || !newest || !state.info) return null;
   fields.set("run", info.instance);
+  const end = clock(info.started + newest.at - state.info.started);
   return h(
     "p.notice",
     { id: "runs" },
-    `The program has started again at ${clock(0)}. The last line of the run before: `,
-    h("strong", {}, sentence(newest?.health.text ?? "")),
+    `The program has started again at ${clock(0)}. At ${end}, the last line of the earlier run: `,
+    h("strong", {}, sentence(newest.health.text)),
     " · ",
-    h("a.accent", { href: `#${fields}` }, "Show the run before"),
+    h("a.accent", { href: `#${fields}` }, "Show the earlier run"),
     " · ",
-    h("button.link", { onclick: () => update({ otherRun: null }) }, "Discard it"),
+    h("button.link", { onclick: () => update({ earlierRun: null }) }, "Discard it"),
   );
 }

@@ -4,7 +4,7 @@
 import { refreshActor, refreshFollow } from "./actions.js";
 import { json, OTHER_NODE, RequestError } from "./client.js";
 import { eventsAfter, loadBacktraces } from "./evidence.js";
-import { keep } from "./history.js";
+import { keep, loadMissing } from "./history.js";
 import { refreshKeys } from "./key-search.js";
 import { refreshNodes } from "./nodes.js";
 import { beginRun } from "./runs.js";
@@ -71,6 +71,7 @@ function accept(live) {
   });
   if (!live.frame) noticeSilence();
   if (!state.cluster) void refreshNodes();
+  void loadMissing();
   void loadBacktraces();
   void refreshActor();
   void refreshFollow();

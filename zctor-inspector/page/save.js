@@ -26,7 +26,7 @@ export async function save() {
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
   toast(
-    `Saved as ${link.download}${isWhole ? ", which opens offline." : ", with the moments that this tab has seen."}`,
+    `Saved as ${link.download}${isWhole ? ", which opens offline." : ", with the moments that this tab has kept."}`,
   );
 }
 

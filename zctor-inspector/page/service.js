@@ -3,12 +3,13 @@
 import { OTHER_NODE } from "./client.js";
 import { h, valueOf } from "./dom.js";
 import { number } from "./format.js";
+import { linkTo, namesPlace } from "./fragment.js";
 import { lookupView } from "./lookup.js";
 import { empty, mark, sentence } from "./parts.js";
 import { markTone } from "./severity.js";
 import { cellValue, sortButton, sorted } from "./sort.js";
 import { state, update } from "./state.js";
-import { fragmentOf, goTo } from "./store.js";
+import { goTo } from "./store.js";
 
 /** A table with more columns gets the whole width. */
 const HALF_WIDTH = 5;
@@ -29,7 +30,7 @@ export function service(frame) {
 
 function linkToOwnNode() {
   // The other fields of the address are about this node.
-  const href = location.pathname + (/^#(enum=|dead-letters)/.test(location.hash) ? location.hash : "");
+  const href = location.pathname + (namesPlace() ? location.hash : "");
   return h("p.bar", {}, h("a", { href }, "Look up keys and dead letters on the node that serves this page"));
 }
 
@@ -78,8 +79,8 @@ function keyForm() {
     h(
       "div.tools",
       {},
-      state.lookup && h("a.button", { key: "back", href: "#" }, "Overview"),
-      h("a.button", { href: fragmentOf({ store }) }, "Failed work"),
+      state.lookup && h("a.button", { key: "back", href: linkTo(null) }, "Overview"),
+      h("a.button", { href: linkTo({ store }) }, "Failed work"),
     ),
   );
 }

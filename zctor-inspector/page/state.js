@@ -22,6 +22,8 @@ export function emptyRun() {
     events: /** @type {LogEvent[]} */ ([]),
     /** Backtraces by the number of their event. Null stands for one that the program no longer had. */
     backtraces: /** @type {Map<number, string | null>} */ (new Map()),
+    /** The last failed request for each backtrace, with its time by the browser's clock. */
+    backtraceFailures: /** @type {Map<number, { text: string, at: number }>} */ (new Map()),
     /** Frames by number, in the order of their arrival. */
     kept: /** @type {Map<number, Frame>} */ (new Map()),
     newest: /** @type {Frame | null} */ (null),
@@ -61,8 +63,10 @@ export const state = {
   connection: /** @type {Connection} */ ("connecting"),
   /** The reason for a lost connection. */
   failure: "",
-  /** The run before the program's last start, or the present run while the page shows the one before. */
-  otherRun: /** @type {Run | null} */ (null),
+  /** The present run while the page shows an earlier one. */
+  presentRun: /** @type {Run | null} */ (null),
+  /** An earlier run that is not on the page. */
+  earlierRun: /** @type {Run | null} */ (null),
   /** The name of the node on the page, and all nodes, in a cluster. */
   node: /** @type {string | null} */ (null),
   cluster: /** @type {Cluster | null} */ (null),

@@ -4,6 +4,7 @@
 import { json, OTHER_NODE } from "./client.js";
 import { byId } from "./dom.js";
 import { plural } from "./format.js";
+import { linkTo, placeFields } from "./fragment.js";
 import { SERVICE, state, toast, update } from "./state.js";
 
 /**
@@ -14,9 +15,8 @@ import { SERVICE, state, toast, update } from "./state.js";
  */
 
 /** @param {Place} place */
-export function fragmentOf(place) {
-  const what = "key" in place ? new URLSearchParams({ enum: place.kind, key: place.key }) : "dead-letters";
-  return `#${what}${state.stores.length > 1 ? `&store=${place.store}` : ""}`;
+function isOpen(place) {
+  return !!state.lookup && placeFields(state.lookup.place) === placeFields(place);
 }
 
 /** @param {URLSearchParams} fields @returns {Place | null} */
@@ -37,7 +37,7 @@ function placeIn(fields) {
 export function openPlace(fields) {
   const place = placeIn(fields);
   if (!place) return update({ lookup: null });
-  if (state.lookup && fragmentOf(state.lookup.place) === fragmentOf(place)) return update({ tab: SERVICE });
+  if (isOpen(place)) return update({ tab: SERVICE });
   const form = "key" in place ? { kind: place.kind, key: place.key } : {};
   update({ tab: SERVICE, lookup: null, keyForm: { ...state.keyForm, ...form, store: place.store } });
   void load(place);
@@ -45,8 +45,8 @@ export function openPlace(fields) {
 
 /** @param {Place} place */
 export function goTo(place) {
-  if (state.lookup && fragmentOf(state.lookup.place) === fragmentOf(place) && state.tab === SERVICE) void load(place);
-  else location.hash = fragmentOf(place);
+  if (isOpen(place) && state.tab === SERVICE) void load(place);
+  else location.hash = linkTo(place);
 }
 
 /** @param {Place} place */

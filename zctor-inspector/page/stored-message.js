@@ -3,8 +3,9 @@
 /** @import { Lookup } from "./store.js" */
 import { h } from "./dom.js";
 import { bytes, duration, plural } from "./format.js";
+import { linkTo } from "./fragment.js";
 import { state } from "./state.js";
-import { act, confirmFirst, fragmentOf, mayAct } from "./store.js";
+import { act, confirmFirst, mayAct } from "./store.js";
 import { errorText, jsonBlock, keyName, visible } from "./stored-text.js";
 
 const DAY = 86_400_000;
@@ -74,7 +75,7 @@ function ends(message, { place }) {
   /** @param {string} word @param {KeyName} name */
   function link(word, { kind, key }) {
     if ("key" in place && place.kind === kind && place.key === key) return null;
-    return [word, h("a", { href: fragmentOf({ store: place.store, kind, key }) }, keyName({ kind, key }))];
+    return [word, h("a", { href: linkTo({ store: place.store, kind, key }) }, keyName({ kind, key }))];
   }
   const isFromJob = role === "outcome" && !state.stores.some(({ kinds }) => sender && kinds.includes(sender.kind));
   return [

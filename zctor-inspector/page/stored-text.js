@@ -3,8 +3,8 @@
 import { OTHER_NODE } from "./client.js";
 import { h, patch } from "./dom.js";
 import { bytes } from "./format.js";
+import { linkTo } from "./fragment.js";
 import { state } from "./state.js";
-import { fragmentOf } from "./store.js";
 
 /** Longer JSON is shown on request, because a key may have 500 messages. */
 const AT_FIRST = 4000;
@@ -43,7 +43,7 @@ export function withKeyLinks(text) {
     if (having.length !== 1) return part;
     const key = part.slice(kind.length + 1, -1).replaceAll('"', "");
     const place = { store: having[0].store, kind, key };
-    return h("a.accent", { href: fragmentOf(place) }, part);
+    return h("a.accent", { href: linkTo(place) }, part);
   });
 }
 
