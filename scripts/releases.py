@@ -35,8 +35,8 @@ def unpack(package: str, example: str, folder: Path) -> None:
     unfinished.rename(folder)
 
 
-def build_released(package: str, example: str) -> str:
-    """Returns the path of the program."""
+def build_released(package: str, example: str, from_today: str | None = None) -> str:
+    """Returns the path of the program. `from_today` names a file of the example that replaces the release's."""
     require_release()
     command = ["cargo", "metadata", "--no-deps", "--format-version=1"]
     target = json.loads(subprocess.check_output(command, cwd=ROOT))["target_directory"]
@@ -45,4 +45,7 @@ def build_released(package: str, example: str) -> str:
     # A cache may keep the folder without its files.
     if not (folder / "Cargo.toml").exists():
         unpack(package, example, folder)
+    if from_today:
+        examples = Path(package) / "examples"
+        shutil.copy2(ROOT / examples / example / from_today, folder / examples / f"{example}-released")
     return build(f"{example}-released", ["-p", package], folder)

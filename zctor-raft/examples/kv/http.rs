@@ -8,6 +8,7 @@
 //! | `PUT`, `POST`, `DELETE /keys/KEY` | sets the value, appends to it, removes it: 204 |
 //! | a write with `?if=N` | compare-and-swap: 412 unless the version is N, which is 0 for a new key |
 //! | `GET /status` | this replica's view of the group |
+//! | `POST /leader/NODE` | makes that node the leader, for example before you stop the present one: 200, or 409 |
 //!
 //! The header `version` has the key's version. After 503 a write was not applied. After 504 it may
 //! have been, or may still be: only a write with `?if` is then safe to repeat.
@@ -106,6 +107,14 @@ impl Server {
                 StatusCode::OK,
                 format!("{:#?}", self.replica.status()),
             ));
+        }
+        if head.method == Method::POST
+            && let Some(node) = head.uri.path().strip_prefix("/leader/")
+        {
+            return match self.replica.transfer_leadership(node).await {
+                Ok(()) => Ok(Answer::text(StatusCode::OK, format!("{node} leads"))),
+                Err(error) => Err(Answer::text(StatusCode::CONFLICT, error)),
+            };
         }
         let key = parse_key(head.uri.path())?;
         let query = head.uri.query();
