@@ -6,6 +6,7 @@ use std::str::FromStr;
 use std::time::{Duration, Instant};
 
 use proc_macro2::{Delimiter, Group, Ident, Literal, Punct, Spacing, Span, TokenStream, TokenTree};
+use quote::ToTokens;
 
 use crate::editor::rust_analyzer::tests::in_an_editor;
 use crate::pipeline;
@@ -98,8 +99,18 @@ fn is_whole_but_for_marks(item: &TokenStream) -> bool {
     let Ok((syn::Item::Impl(head), body)) = outline(item.clone()) else {
         return false;
     };
-    let is_read = |member: &Member| !matches!(member, Member::Unread(..));
-    Impl::read(head, body).is_ok_and(|read| read.members.iter().all(is_read))
+    let Ok(Impl { mut head, members }) = Impl::read(head, body) else {
+        return false;
+    };
+    for member in members {
+        head.items.push(match member {
+            Member::Function(function) => syn::ImplItem::Verbatim(function.to_token_stream()),
+            Member::Other(item) => *item,
+            Member::Unread(..) => return false,
+        });
+    }
+    let rest = |tokens: &TokenStream| tokens.to_string().replace([',', ':', ' '], "");
+    rest(&head.to_token_stream()) == rest(item)
 }
 
 /// Runs one of the macros twice, and once more as rust-analyzer does.
