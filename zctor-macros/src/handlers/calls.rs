@@ -7,7 +7,7 @@
 use proc_macro2::{Delimiter, Ident, TokenStream, TokenTree};
 use syn::{Attribute, Pat};
 
-use super::bodies::is_plain_macro;
+use super::bodies::{called_macro, is_plain_macro};
 use super::model::{Handler, Handlers, Item, conditions};
 use crate::model::attributes::Attributes;
 use crate::model::names::unraw;
@@ -124,7 +124,9 @@ fn search(
                     // The rest of this block may be unreachable, and is then not compiled.
                     _ if matches!(&*word, "return" | "break" | "continue") => return Some(()),
                     _ if word == "macro_rules" => return None,
-                    [bang, TokenTree::Group(_), ..] if is_mark(bang, '!') && !is_keyword(&word) => {
+                    [_, TokenTree::Group(_), ..]
+                        if trees.get(at..at + 2).and_then(called_macro).is_some() =>
+                    {
                         is_plain_macro(&word).then_some(())?;
                         at += 2;
                     }
@@ -146,11 +148,6 @@ fn search(
         at += 1;
     }
     Some(())
-}
-
-/// Returns true if a `!` after this word is a negation.
-fn is_keyword(word: &str) -> bool {
-    matches!(word, "if" | "while" | "match")
 }
 
 #[cfg(test)]
