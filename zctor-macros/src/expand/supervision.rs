@@ -24,7 +24,7 @@ fn patience(zp: &TokenStream, patience: &Patience) -> TokenStream {
     }
 }
 
-/// Returns `impl Supervisor` with the tables that the runtime reads, and the checks of time limits
+/// Returns `impl Supervisor` with the tables that the runtime reads, and the checks of timeouts
 /// and capacities.
 pub(super) fn supervision(actor: &Actor, supervisor: &Supervisor) -> TokenStream {
     let zp = &actor.names.private;
