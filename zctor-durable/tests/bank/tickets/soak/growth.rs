@@ -34,7 +34,7 @@ fn noise(name: &str) -> f64 {
     match name.split_once('.').unwrap().0 {
         // Latencies depend on the machine's other work, so a person has to judge their plot.
         "p99" => f64::INFINITY,
-        // An index is judged as a part of its table.
+        // indexes.rs judges them.
         "indexes" => f64::INFINITY,
         // Each open request has a descriptor.
         "descriptors" => 5.0,

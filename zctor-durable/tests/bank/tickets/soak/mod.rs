@@ -10,6 +10,7 @@
 mod customers;
 mod events;
 mod growth;
+mod indexes;
 mod operator;
 mod report;
 mod samples;
@@ -19,6 +20,7 @@ use std::time::{Duration, Instant};
 use std::{env, thread};
 
 use self::customers::Customers;
+use self::indexes::Histories;
 use self::operator::{Action, Operator};
 use self::report::Report;
 use super::CANCELLED;
@@ -71,6 +73,7 @@ fn shop_stays_exact_and_grows_only_with_its_orders() {
     let mut operator = Operator::open_shop(report.folder());
     let customers = Customers::new(operator.balancer.clone());
 
+    let mut histories = Histories::default();
     let begun = Instant::now();
     let port_of_a = operator.shop.nodes[0].port();
     let mut run = |periods: Range<usize>| {
@@ -80,7 +83,13 @@ fn shop_stays_exact_and_grows_only_with_its_orders() {
             let name = format!("{:?}", PLAN[period]).replace('"', "");
             report.add_action(time, &name, begun.elapsed().saturating_sub(time));
             every_interval_until(end, || {
-                let sample = samples::take(&operator.shop, &customers);
+                let sizes = indexes::measure(&operator.shop.server);
+                if UNBROKEN.contains(&period) {
+                    sizes
+                        .iter()
+                        .for_each(|it| histories.add(begun.elapsed(), it));
+                }
+                let sample = samples::take(&operator.shop, &customers, &sizes);
                 report.add_sample(begun.elapsed(), period, sample);
             });
             report::print_problems(&operator.shop.nodes);
@@ -96,6 +105,7 @@ fn shop_stays_exact_and_grows_only_with_its_orders() {
     });
 
     let grown = growth::find(report.series());
+    let bloated = histories.find_bloated();
     let shop = &mut operator.shop;
     shop.orders = customers.orders();
     let paid = shop.audit();
@@ -111,9 +121,10 @@ fn shop_stays_exact_and_grows_only_with_its_orders() {
         "{:.1}% of the short watches have run to their end",
         100.0 * views
     );
+    assert!(bloated.is_empty(), "no node rebuilds {bloated:?}");
     if minutes < growth::LEAST_MINUTES {
         println!(
-            "growth is judged only from {} minutes",
+            "other growth is judged only from {} minutes",
             growth::LEAST_MINUTES
         );
     } else {

@@ -20,7 +20,7 @@ array titles[7] = [ \
     "file descriptors", \
     "threads of each node, and sessions in PostgreSQL", \
     "tables that must level off, in MiB", \
-    "the indexes among them that nodes rebuild, in MiB", \
+    "their indexes that nodes rebuild, in MiB", \
     "tables that keep each order, in bytes for each order", \
     "99th percentile of requests with their retries, in ms"]
 set yrange [0:*]

@@ -5,6 +5,7 @@ use std::fs;
 use zctor_rig::Server;
 
 use super::customers::Customers;
+use super::indexes::{self, Size};
 use crate::tickets::Shop;
 
 /// Each order stays in these tables, so their series are bytes for each order. The others are in MiB.
@@ -13,7 +14,7 @@ const MIB: f64 = 1024.0 * 1024.0;
 
 pub type Sample = Vec<(String, f64)>;
 
-pub fn take(shop: &Shop, customers: &Customers) -> Sample {
+pub fn take(shop: &Shop, customers: &Customers, indexes: &[Size]) -> Sample {
     let mut sample = Sample::new();
     for (kind, mut times) in customers.take_latencies() {
         times.sort();
@@ -32,7 +33,10 @@ pub fn take(shop: &Shop, customers: &Customers) -> Sample {
     }
     sample.extend(sessions(&shop.server));
     sample.extend(tables(&shop.server, customers.orders()));
-    sample.extend(indexes(&shop.server));
+    for Size { index, bytes, .. } in indexes {
+        let mebibytes = float(usize::try_from(*bytes).unwrap()) / MIB;
+        sample.push((format!("indexes.{index}"), mebibytes));
+    }
     sample
 }
 
@@ -48,10 +52,13 @@ fn sessions(server: &Server) -> [(String, f64); 2] {
     ]
 }
 
-/// The sizes include indexes and dead rows.
+/// The sizes include dead rows, and the indexes that no node rebuilds.
 fn tables(server: &Server, orders: u32) -> Sample {
-    let sizes =
-        server.sql("SELECT relname, pg_total_relation_size(relid) FROM pg_stat_user_tables");
+    let sizes = server.sql(&format!(
+        "SELECT relname, CASE WHEN relname IN {} THEN pg_table_size(relid) ELSE pg_total_relation_size(relid) END
+        FROM pg_stat_user_tables",
+        indexes::TABLES
+    ));
     let series = sizes.lines().map(|line| {
         let (table, bytes) = line.split_once('|').unwrap();
         let bytes: f64 = bytes.parse().unwrap();
@@ -60,21 +67,6 @@ fn tables(server: &Server, orders: u32) -> Sample {
         } else {
             (format!("tables.{table}"), bytes / MIB)
         }
-    });
-    series.collect()
-}
-
-/// Shows which part of a table has grown, for the tables whose indexes the nodes rebuild.
-fn indexes(server: &Server) -> Sample {
-    let sizes = server.sql(
-        "SELECT indexrelname, coalesce(pg_relation_size(indexrelid), 0) FROM pg_stat_user_indexes
-        WHERE relname IN ('zctor_messages', 'zctor_receipts', 'zctor_failures')
-            AND indexrelname !~ '_cc(new|old)[0-9]*$'",
-    );
-    let series = sizes.lines().map(|line| {
-        let (index, bytes) = line.split_once('|').unwrap();
-        let bytes: f64 = bytes.parse().unwrap();
-        (format!("indexes.{index}"), bytes / MIB)
     });
     series.collect()
 }
