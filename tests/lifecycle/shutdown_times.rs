@@ -10,8 +10,8 @@ use zctor::supervising::{Restart, Task};
 use zctor::{ExitReason, Patience};
 
 use crate::scripted::{
-    Cache, HOUR, LIMIT, MS, NOW, Plan, QUIET, SECOND, Scene, Stage, Store, Tree, act, hang, pass,
-    simulate, step,
+    Cache, HOUR, LIMIT, MS, NOW, Plan, QUIET, SECOND, Scene, Stage, Store, Tree, act, assert_says,
+    hang, pass, simulate, simulate_seeds, step,
 };
 
 #[test]
@@ -72,6 +72,87 @@ fn hung_actor_delays_trees_by_a_third_and_others_by_two_thirds_and_is_killed_at_
         assert_eq!(scene.times("stop cache"), [LIMIT / 3 * 2]);
         assert_eq!(scene.elapsed(), LIMIT);
         assert_eq!(error.killed(), [hung.label()]);
+    });
+}
+
+#[test]
+fn hung_children_cost_no_healthy_sibling_its_on_stop_or_its_flush() {
+    for hung in [2, 3, 50] {
+        simulate_seeds(20, async move |scene| {
+            let tree = scene.tree(Some(scene.script("store")), None).await;
+            let store = tree.base().recipient(Store::Note);
+            let (inner, script) = (scene.clone(), scene.script("cache"));
+            let script = script.stopping(move || {
+                let (save, flush) = (inner.work(10 * MS, "saved"), pass(&store, "flush"));
+                step(save.then(|_| flush))
+            });
+            let cache = Cache::child_with(move || script.clone());
+            tree.start_child("cache", cache).await.unwrap();
+            let mut labels = Vec::new();
+            for number in 0..hung {
+                let child = Stage::child(scene.script("hung")).restart(Restart::Temporary);
+                let child = tree.start_child(format!("hung {number}"), child);
+                let child = child.await.unwrap();
+                child.run(hang()).unwrap();
+                labels.push(child.label());
+            }
+            let error = scene.failed_shutdown().await;
+            let expected = ["stop cache", "saved", "flush", "stop store"];
+            assert_eq!(scene.lines(), expected);
+            assert_eq!(scene.elapsed(), LIMIT);
+            assert_eq!(error.killed().len(), hung + 1, "{error}");
+            for label in labels {
+                assert_says(&error, &format!("{label} (last in the handler of `Run`)"));
+            }
+        });
+    }
+}
+
+#[test]
+fn hung_branch_costs_no_other_branch_its_order() {
+    simulate(async |scene| {
+        let root = scene.tree(Some(scene.script("store")), None).await;
+        let mut below = root.base().recipient(Store::Note);
+        for name in ["first", "second"] {
+            let plan = Plan {
+                base: Some(scene.script(name).flushing(below, "flush")),
+                top: Some(scene.script("top")),
+                server: None,
+            };
+            let branch = Tree::child(plan).restart(Restart::Temporary);
+            let branch = root.start_child(name, branch).await.unwrap();
+            below = branch.base().recipient(Store::Note);
+            if name == "second" {
+                branch.top().run(hang()).unwrap();
+                let child = Stage::child(scene.script("hung")).restart(Restart::Temporary);
+                let child = branch.start_child("hung", child).await.unwrap();
+                child.run(hang()).unwrap();
+            }
+        }
+        scene.failed_shutdown().await;
+        let mut lines = scene.lines();
+        lines.retain(|it| it != "stop top");
+        let expected = ["stop second", "flush", "stop first", "flush", "stop store"];
+        assert_eq!(lines, expected);
+        assert_eq!(scene.count("stop top"), 1);
+    });
+}
+
+#[test]
+fn slow_children_keep_their_order_until_the_last_second() {
+    simulate(async |scene| {
+        let drain = scene.work(4 * SECOND, "drained");
+        let inner = scene.clone();
+        let save = move || inner.work(4_900 * MS, "saved");
+        let plan = Plan {
+            base: Some(scene.script("store")),
+            top: Some(scene.script("top").stopping(save)),
+            server: Some(Task::child(|stop| stop.then(|()| drain))),
+        };
+        let _tree = Tree::start(&scene.system, plan).await.unwrap();
+        scene.shut_down().await;
+        let expected = ["drained", "stop top", "saved", "stop store"];
+        assert_eq!(scene.lines(), expected);
     });
 }
 

@@ -321,16 +321,23 @@ impl fmt::Display for DropReason {
 pub(crate) fn write_overdue(
     f: &mut fmt::Formatter<'_>,
     limit: Duration,
-    killed: &[ActorLabel],
+    killed: &[impl fmt::Display],
     stuck: &[ActorLabel],
 ) -> fmt::Result {
     write!(f, " did not shut down within {limit:?}")?;
-    for (text, actors) in [("killed", killed), ("still blocking a thread", stuck)] {
-        for (place, actor) in actors.iter().enumerate() {
-            match place {
-                0 => write!(f, "; {text}: {actor}")?,
-                _ => write!(f, ", {actor}")?,
-            }
+    write_list(f, "killed", killed)?;
+    write_list(f, "still blocking a thread", stuck)
+}
+
+fn write_list(
+    f: &mut fmt::Formatter<'_>,
+    title: &str,
+    actors: &[impl fmt::Display],
+) -> fmt::Result {
+    for (place, actor) in actors.iter().enumerate() {
+        match place {
+            0 => write!(f, "; {title}: {actor}")?,
+            _ => write!(f, ", {actor}")?,
         }
     }
     Ok(())

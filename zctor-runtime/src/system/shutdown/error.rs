@@ -5,7 +5,7 @@ use std::error::Error;
 use std::fmt;
 use std::time::Duration;
 
-use crate::exit::Crash;
+use crate::exit::{Crash, Place};
 use crate::id::ActorLabel;
 use crate::lifecycle::event::write_overdue;
 use crate::system::shutdown::losses::Losses;
@@ -15,8 +15,8 @@ pub(crate) const DEFAULT_STOP_LIMIT: Duration = Duration::from_secs(5);
 
 /// The error of a shutdown that has killed actors or lost work. The system has shut down nevertheless.
 ///
-/// Its message names the killed actors and the first losses. Its `source()` is the error of the first crash or
-/// refusal among them.
+/// Its message names the killed actors, each with the handler that it has begun last, and the first losses. Its
+/// `source()` is the error of the first crash or refusal among those losses.
 ///
 /// ```
 /// use std::time::Duration;
@@ -45,6 +45,8 @@ pub struct ShutdownError {
     pub(crate) system: Box<str>,
     pub(crate) limit: Duration,
     pub(crate) killed: Vec<ActorLabel>,
+    /// The handler or hook that each of `killed` has begun last.
+    pub(super) places: Vec<Option<Place>>,
     /// The setting that would have saved each of the last actors in `killed`, which their parents have killed.
     pub(super) settings: Vec<&'static str>,
     pub(crate) stuck: Vec<ActorLabel>,
@@ -73,9 +75,12 @@ impl ShutdownError {
 impl fmt::Display for ShutdownError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the system `{}`", self.system)?;
-        let (late, overdue) = self
-            .killed
-            .split_at(self.killed.len() - self.settings.len());
+        let with_place = |(actor, place): (&ActorLabel, &Option<Place>)| match place {
+            Some(place) => format!("{actor} (last {place})"),
+            None => actor.to_string(),
+        };
+        let killed = Vec::from_iter(self.killed.iter().zip(&self.places).map(with_place));
+        let (late, overdue) = killed.split_at(killed.len() - self.settings.len());
         match late {
             [] => f.write_str(" did not shut down gracefully")?,
             late => write_overdue(f, self.limit, late, &self.stuck)?,
@@ -101,7 +106,7 @@ impl fmt::Display for ShutdownError {
         if self.backlog > 0 {
             write!(
                 f,
-                "; messages that were still queued: {}; to let a backlog finish, await `system.idle()` first",
+                "; messages that were still queued: {}; unless a handler hangs, await `system.idle()` first to let them finish",
                 self.backlog
             )?;
         }

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU8};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use crate::exit::Place;
 use crate::id::ActorLabel;
 use crate::system::registry::AnyActor;
 use crate::system::shutdown::error::{DEFAULT_STOP_LIMIT, ShutdownError};
@@ -51,9 +52,9 @@ pub(super) struct Begun {
 #[derive(Default)]
 struct Outcome {
     /// The actors that did not stop within the limit, by number.
-    killed: OrderedMap<u64, Arc<dyn AnyActor>>,
+    killed: OrderedMap<u64, (Arc<dyn AnyActor>, Option<Place>)>,
     /// The children that their parents have killed after the default timeout, with the setting that raises it.
-    overdue: Vec<(ActorLabel, &'static str)>,
+    overdue: Vec<(ActorLabel, Option<Place>, &'static str)>,
     /// The messages that were queued for both when they were killed.
     backlog: usize,
     losses: Losses,
@@ -121,14 +122,15 @@ impl ShutdownState {
     pub(crate) fn add_overdue(&self, child: &dyn AnyActor, setting: &'static str) {
         let label = child.core().label();
         let mut outcome = lock(&self.outcome);
-        outcome.overdue.push((label, setting));
+        outcome.overdue.push((label, last_place(child), setting));
         outcome.backlog += child.queued();
     }
 
     pub(super) fn add_killed(&self, actors: &[Arc<dyn AnyActor>]) {
         let mut outcome = lock(&self.outcome);
         for actor in actors {
-            if (outcome.killed.insert(actor.id.get(), Arc::clone(actor))).is_none() {
+            let killed = (Arc::clone(actor), last_place(&**actor));
+            if outcome.killed.insert(actor.id.get(), killed).is_none() {
                 outcome.backlog += actor.queued();
             }
         }
@@ -154,19 +156,22 @@ impl ShutdownState {
                 limit
             },
             killed: Vec::new(),
+            places: Vec::new(),
             settings: Vec::new(),
             stuck: Vec::new(),
             backlog: outcome.backlog,
             losses: std::mem::take(&mut outcome.losses),
         };
-        for (_, actor) in &late {
+        for (_, (actor, place)) in &late {
             error.killed.push(actor.core().label());
+            error.places.push(*place);
             if actor.is_given_up() {
                 error.stuck.push(actor.core().label());
             }
         }
-        for (child, setting) in std::mem::take(&mut outcome.overdue) {
+        for (child, place, setting) in std::mem::take(&mut outcome.overdue) {
             error.killed.push(child);
+            error.places.push(place);
             error.settings.push(setting);
         }
         let is_clean = error.killed.is_empty() && error.losses.is_empty();
@@ -176,4 +181,9 @@ impl ShutdownState {
         drop(late);
         (result, true)
     }
+}
+
+/// Returns None for a supervisor or a pool, which only waits for its children.
+fn last_place(actor: &dyn AnyActor) -> Option<Place> {
+    actor.supervised().is_none().then(|| actor.place())
 }
