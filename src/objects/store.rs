@@ -1,10 +1,9 @@
 //! The objects of a pool while they are idle, and the closures that make and reset them.
 //!
 //! It is a stack, since the object that came back last is still in the processor's caches. A queue
-//! uses all idle objects in turn, which took more than three times as long with 64 buffers of 1 MiB.
+//! would use all idle objects in turn, which is slower once they do not all fit there.
 //! It has a lock, so that all counts are of one moment, and no memory is reserved for objects that
-//! never come. A lock-free queue with counters took as long for one thread, and was sometimes faster
-//! and sometimes slower for several.
+//! never come. A lock-free queue would also need counters, and with them is no faster.
 
 use std::sync::Mutex;
 
