@@ -1,13 +1,11 @@
 //! The shutdown of a system.
 //!
 //! A task stops the users' actors (`turns.rs`), in the order that `order.rs` decides and by the times of
-//! `schedule.rs`. This file waits for that task, stops the children that still wait (`last_call.rs`), kills the actors
-//! that are late, lets the services finish phase by phase (`system/phases.rs`), and ends the threads. Meanwhile actors
-//! add what they lose to `state.rs`.
+//! `schedule.rs`. This file waits for that task, kills the actors that are late, lets the services finish phase by
+//! phase (`system/phases.rs`), and ends the threads. Meanwhile actors add what they lose to `state.rs`.
 
 pub(crate) mod error;
 pub(crate) mod implicit;
-mod last_call;
 pub(crate) mod losses;
 pub(crate) mod order;
 pub(crate) mod schedule;
@@ -15,6 +13,7 @@ pub(crate) mod state;
 pub mod turns;
 
 use std::fmt;
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Acquire;
@@ -35,7 +34,7 @@ use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
 use crate::system::phases::ShutdownPhase;
 use crate::system::shutdown::losses::Loss;
-use crate::system::shutdown::schedule::{Moment, ready_before};
+use crate::system::shutdown::schedule::Moment;
 use crate::tasks::background::spawn_detached;
 use crate::tasks::wait::wait;
 use crate::util::platform::Instant;
@@ -205,10 +204,6 @@ async fn stop_actors(system: &SystemInner) -> bool {
     // The task of the turns may have no thread, if actors block them all.
     ready_before(closed, schedule.end_of_order()).await;
     turns::close(system);
-    let last_call = last_call::begins_after(system.shutdown_limit);
-    if !actors_end_before(system, schedule.after(last_call)).await {
-        last_call::stop_waiting_children(system).await;
-    }
     actors_end_before(system, schedule.after(system.shutdown_limit)).await
 }
 
@@ -325,4 +320,14 @@ async fn actors_end_before(system: &SystemInner, moment: Moment) -> bool {
     let mut ticket = None;
     let ended = |cx: &Context<'_>| system.registry.poll_only_services(&mut ticket, cx);
     ready_before(ended, moment).await
+}
+
+/// Returns whether `poll` is ready before this moment.
+async fn ready_before(mut poll: impl FnMut(&Context<'_>) -> Poll<()>, mut moment: Moment) -> bool {
+    poll_fn(|cx| match poll(cx) {
+        Poll::Ready(()) => Poll::Ready(true),
+        Poll::Pending if moment.has_passed(cx) => Poll::Ready(false),
+        Poll::Pending => Poll::Pending,
+    })
+    .await
 }

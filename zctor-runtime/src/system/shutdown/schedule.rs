@@ -1,8 +1,7 @@
 //! [`Schedule`]: the times at which a shutdown stops waiting.
 
-use std::future::poll_fn;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::Context;
 use std::time::Duration;
 
 use zctor_executor::Executor;
@@ -70,17 +69,4 @@ impl From<Deadline> for Moment {
     fn from(deadline: Deadline) -> Moment {
         Moment(vec![deadline])
     }
-}
-
-/// Returns whether `poll` is ready before this moment.
-pub(super) async fn ready_before(
-    mut poll: impl FnMut(&Context<'_>) -> Poll<()>,
-    mut moment: Moment,
-) -> bool {
-    poll_fn(|cx| match poll(cx) {
-        Poll::Ready(()) => Poll::Ready(true),
-        Poll::Pending if moment.has_passed(cx) => Poll::Ready(false),
-        Poll::Pending => Poll::Pending,
-    })
-    .await
 }

@@ -45,7 +45,7 @@ struct History {
     bytes: u64,
     rebuilds: u32,
     last_rebuild: Option<Duration>,
-    /// The size at the first check after that rebuild.
+    /// The size at the first check after that rebuild, or at the second, because the first can meet a vacuum.
     working_bytes: u64,
     above_since: Option<Duration>,
     longest_above: Duration,
@@ -60,7 +60,7 @@ impl Histories {
             (it.rebuilds, it.last_rebuild) = (it.rebuilds + 1, Some(time));
         }
         it.bytes = size.bytes;
-        if it.last_rebuild.is_some_and(|at| time <= at + CHECK) {
+        if it.last_rebuild.is_some_and(|at| time <= at + 2 * CHECK) {
             it.working_bytes = size.bytes;
         }
         if size.bytes > size.table_bytes.max(it.working_bytes) * 3 / 2 + SLACK {
@@ -73,6 +73,7 @@ impl Histories {
 
     /// Prints each index, and returns those that have stayed above their bound for too long.
     pub fn find_bloated(&self) -> Vec<&str> {
+        assert!(!self.0.is_empty(), "no index was measured");
         println!(
             "{:32} {:>10} {:>24}",
             "index", "rebuilds", "above its bound for, s"
