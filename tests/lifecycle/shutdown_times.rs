@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use futures_util::future::join;
+use futures_util::future::{join, join3};
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::supervising::{Restart, Task};
@@ -77,13 +77,13 @@ fn hung_actor_delays_trees_by_a_third_and_others_by_two_thirds_and_is_killed_at_
 
 #[test]
 fn hung_children_cost_no_healthy_sibling_its_on_stop_or_its_flush() {
-    for hung in [2, 3, 50] {
+    for hung in [2, 3, 200] {
         simulate_seeds(20, async move |scene| {
             let tree = scene.tree(Some(scene.script("store")), None).await;
             let store = tree.base().recipient(Store::Note);
             let (inner, script) = (scene.clone(), scene.script("cache"));
             let script = script.stopping(move || {
-                let (save, flush) = (inner.work(10 * MS, "saved"), pass(&store, "flush"));
+                let (save, flush) = (inner.work(900 * MS, "saved"), pass(&store, "flush"));
                 step(save.then(|_| flush))
             });
             let cache = Cache::child_with(move || script.clone());
@@ -96,11 +96,19 @@ fn hung_children_cost_no_healthy_sibling_its_on_stop_or_its_flush() {
                 child.run(hang()).unwrap();
                 labels.push(child.label());
             }
-            let error = scene.failed_shutdown().await;
+            let late = async {
+                scene.system.sleep(9_500 * MS).await;
+                scene.failed_shutdown().await
+            };
+            let (error, ..) = join3(scene.failed_shutdown(), scene.failed_shutdown(), late).await;
             let expected = ["stop cache", "saved", "flush", "stop store"];
             assert_eq!(scene.lines(), expected);
-            assert_eq!(scene.elapsed(), LIMIT);
-            assert_eq!(error.killed().len(), hung + 1, "{error}");
+            assert_eq!(scene.elapsed(), 9_900 * MS);
+            assert_eq!(error.killed().len(), hung, "{error}");
+            assert_says(
+                &error,
+                "killed as hung, so that other children could stop: ",
+            );
             for label in labels {
                 assert_says(&error, &format!("{label} (last in the handler of `Run`)"));
             }
@@ -139,21 +147,47 @@ fn hung_branch_costs_no_other_branch_its_order() {
 }
 
 #[test]
-fn slow_children_keep_their_order_until_the_last_second() {
+fn child_that_only_waits_for_a_future_or_for_its_turn_is_not_considered_hung() {
     simulate(async |scene| {
-        let drain = scene.work(4 * SECOND, "drained");
-        let inner = scene.clone();
-        let save = move || inner.work(4_900 * MS, "saved");
         let plan = Plan {
-            base: Some(scene.script("store")),
-            top: Some(scene.script("top").stopping(save)),
-            server: Some(Task::child(|stop| stop.then(|()| drain))),
+            base: None,
+            top: Some(scene.script("top")),
+            server: Some(scene.server()),
         };
-        let _tree = Tree::start(&scene.system, plan).await.unwrap();
-        scene.shut_down().await;
-        let expected = ["drained", "stop top", "saved", "stop store"];
-        assert_eq!(scene.lines(), expected);
+        let tree = Tree::start(&scene.system, plan).await.unwrap();
+        let wait = act(|ctx| _ = ctx.spawn(std::future::pending::<()>()));
+        tree.top().act(wait).unwrap();
+        for name in ["first", "second"] {
+            let child = Cache::child(scene.script("hung")).restart(Restart::Temporary);
+            let child = tree.start_child(name, child).await.unwrap();
+            child.run(hang()).unwrap();
+        }
+        let error = scene.failed_shutdown().await;
+        assert_eq!(scene.lines(), ["stop server", "stop top"]);
+        assert_eq!(error.killed().len(), 2, "{error}");
     });
+}
+
+#[test]
+fn last_child_and_child_with_progress_may_use_the_last_second() {
+    for is_last in [true, false] {
+        simulate(async move |scene| {
+            let drain = scene.work(4_900 * MS, "drained");
+            let inner = scene.clone();
+            let save = move || inner.work(if is_last { 4_800 * MS } else { NOW }, "saved");
+            let plan = Plan {
+                base: (!is_last).then(|| scene.script("store")),
+                top: Some(scene.script("top").stopping(save)),
+                server: Some(Task::child(|stop| stop.then(|()| drain))),
+            };
+            let tree = Tree::start(&scene.system, plan).await.unwrap();
+            for _ in (0..10).filter(|_| !is_last) {
+                tree.top().run(scene.work(970 * MS, "row")).unwrap();
+            }
+            scene.shut_down().await;
+            assert_eq!(scene.times("saved"), [9_700 * MS]);
+        });
+    }
 }
 
 #[test]

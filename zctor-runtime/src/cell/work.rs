@@ -13,15 +13,26 @@ use crate::util::lock::lock;
 /// The activity of an actor's task. Plain stores keep it, so a message costs no read-modify-write for it.
 #[derive(Clone, Copy)]
 pub(crate) enum Doing {
-    /// It is woken or runs. Or it waits in a handler, for a future that is work, for an open batch, for the target of
-    /// its relay, or for its children to stop. A new actor has this value.
+    /// It is woken or runs. Or it waits in a handler, or for its children to stop. A new actor has this value.
     Work = 0,
+    /// It could take a message, and waits for a future that is work, for an open batch, or for the target of its relay.
+    WorkInBackground,
     /// It waits for a message.
     Nothing,
     /// It has no state, and waits for the next one, or for the turns of its children in a shutdown.
     Pause,
     /// Like `Work`, for an actor without a state that has not been woken since its poll began.
     WorkWithoutState,
+}
+
+impl Doing {
+    #[inline]
+    pub(crate) fn at_rest(has_work: bool) -> Doing {
+        match has_work {
+            true => Doing::WorkInBackground,
+            false => Doing::Nothing,
+        }
+    }
 }
 
 impl Core {
@@ -121,8 +132,14 @@ impl dyn AnyActor + '_ {
         link.is_some_and(|it| it.is_relay()) && self.place() == Place::State && self.queued() == 0
     }
 
+    /// Returns true if the actor has work, and could not begin a message or its stop now.
+    pub(crate) fn is_busy(&self) -> bool {
+        self.doing.load(Acquire) == Doing::Work as u8 && self.has_work()
+    }
+
     fn has_work(&self) -> bool {
         const WORK: u8 = Doing::Work as u8;
+        const WORK_IN_BACKGROUND: u8 = Doing::WorkInBackground as u8;
         const WORK_WITHOUT_STATE: u8 = Doing::WorkWithoutState as u8;
         const NOTHING: u8 = Doing::Nothing as u8;
 
@@ -132,7 +149,9 @@ impl dyn AnyActor + '_ {
         let is_closed = mailbox.is_closed();
         match self.doing.load(Acquire) {
             _ if self.is_reserved() || self.has_flag(EXITED) => false,
-            WORK | WORK_WITHOUT_STATE => is_closed || !self.is_relay_without_need(),
+            WORK | WORK_IN_BACKGROUND | WORK_WITHOUT_STATE => {
+                is_closed || !self.is_relay_without_need()
+            }
             // This value may have overwritten that of a wake, so each cause of a wake is looked at.
             NOTHING => {
                 let is_woken = self.has_flag(ARRIVED | SHUTDOWN) || !self.has_holders();

@@ -272,9 +272,8 @@ impl StopChildren {
                         cause.unwrap_or_default()
                     )
                 });
-                if let Some(setting) = stopping.entry.setting
-                    && child.system.is_shutting_down()
-                {
+                let setting = stopping.entry.setting;
+                if setting.is_some() && child.system.is_shutting_down() {
                     child.system.shutdown.add_overdue(&**child, setting);
                 }
             }

@@ -104,9 +104,7 @@ impl<P: Protocol> Turn<'_, P> {
                 let has_work = self.collecting
                     || ctx.has_own() && ctx.has_work_in_background()
                     || const { !Extras::<P, S>::HANDLES } && ctx.cell().load() > 0;
-                if !has_work {
-                    ctx.cell().set_doing(Doing::Nothing);
-                }
+                ctx.cell().set_doing(Doing::at_rest(has_work));
                 self.left = TURN;
                 self.rested = true;
                 return Poll::Pending;

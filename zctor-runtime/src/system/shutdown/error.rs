@@ -48,7 +48,8 @@ pub struct ShutdownError {
     /// The handler or hook that each of `killed` has begun last.
     pub(super) places: Vec<Option<Place>>,
     /// The setting that would have saved each of the last actors in `killed`, which their parents have killed.
-    pub(super) settings: Vec<&'static str>,
+    /// None for a hung child that the shutdown has killed.
+    pub(super) settings: Vec<Option<&'static str>>,
     pub(crate) stuck: Vec<ActorLabel>,
     /// The messages that were queued for the killed actors.
     pub(super) backlog: usize,
@@ -56,9 +57,9 @@ pub struct ShutdownError {
 }
 
 impl ShutdownError {
-    /// Returns the actors that were killed: by the shutdown when its timeout expired, or by a parent because they
-    /// had not stopped within the default of 5 s. A kill by `brutal` or by a timeout that you have set for the
-    /// child is only reported.
+    /// Returns the actors that were killed: by the shutdown, when its timeout expired or because they hung ahead of
+    /// other children; or by a parent, because they had not stopped within the default of 5 s. A kill by `brutal` or
+    /// by a timeout that you have set for the child is only reported.
     #[must_use]
     pub fn killed(&self) -> &[ActorLabel] {
         &self.killed
@@ -88,9 +89,12 @@ impl fmt::Display for ShutdownError {
         let mut settings = BinaryHeap::from(self.settings.clone()).into_sorted_vec();
         settings.dedup();
         for setting in settings {
-            let mut separator = format!(
-                "; killed after the default timeout of {DEFAULT_STOP_LIMIT:?}, which {setting} raises:"
-            );
+            let mut separator = match setting {
+                Some(setting) => format!(
+                    "; killed after the default timeout of {DEFAULT_STOP_LIMIT:?}, which {setting} raises:"
+                ),
+                None => "; killed as hung, so that other children could stop:".to_owned(),
+            };
             for (child, _) in overdue
                 .iter()
                 .zip(&self.settings)

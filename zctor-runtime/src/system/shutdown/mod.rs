@@ -1,10 +1,12 @@
 //! The shutdown of a system.
 //!
 //! A task stops the users' actors (`turns.rs`), in the order that `order.rs` decides and by the times of
-//! `schedule.rs`. This file waits for that task, kills the actors that are late, lets the services finish phase by
-//! phase (`system/phases.rs`), and ends the threads. Meanwhile actors add what they lose to `state.rs`.
+//! `schedule.rs`. This file waits for that task, kills hung children (`hung_children.rs`) and then all actors that are
+//! late, lets the services finish phase by phase (`system/phases.rs`), and ends the threads. Meanwhile actors add what
+//! they lose to `state.rs`.
 
 pub(crate) mod error;
+mod hung_children;
 pub(crate) mod implicit;
 pub(crate) mod losses;
 pub(crate) mod order;
@@ -33,6 +35,7 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
 use crate::system::phases::ShutdownPhase;
+use crate::system::shutdown::hung_children::BusyChildren;
 use crate::system::shutdown::losses::Loss;
 use crate::system::shutdown::schedule::Moment;
 use crate::tasks::background::spawn_detached;
@@ -204,7 +207,17 @@ async fn stop_actors(system: &SystemInner) -> bool {
     // The task of the turns may have no thread, if actors block them all.
     ready_before(closed, schedule.end_of_order()).await;
     turns::close(system);
-    actors_end_before(system, schedule.after(system.shutdown_limit)).await
+    let limit = system.shutdown_limit;
+    if actors_end_before(system, schedule.after(limit / 3 * 2)).await {
+        return true;
+    }
+    let busy = BusyChildren::of(system);
+    if let Some(last_look) = schedule.last_look(limit)
+        && !actors_end_before(system, last_look).await
+    {
+        busy.kill_hung(system);
+    }
+    actors_end_before(system, schedule.after(limit)).await
 }
 
 /// Waits until `end` for the users' jobs of `spawn_blocking`.

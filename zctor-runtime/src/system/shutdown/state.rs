@@ -53,8 +53,8 @@ pub(super) struct Begun {
 struct Outcome {
     /// The actors that did not stop within the limit, by number.
     killed: OrderedMap<u64, (Arc<dyn AnyActor>, Option<Place>)>,
-    /// The children that their parents have killed after the default timeout, with the setting that raises it.
-    overdue: Vec<(ActorLabel, Option<Place>, &'static str)>,
+    /// The children that were killed earlier: see `ShutdownError::settings`.
+    overdue: Vec<(ActorLabel, Option<Place>, Option<&'static str>)>,
     /// The messages that were queued for both when they were killed.
     backlog: usize,
     losses: Losses,
@@ -119,17 +119,17 @@ impl ShutdownState {
         }
     }
 
-    pub(crate) fn add_overdue(&self, child: &dyn AnyActor, setting: &'static str) {
-        let label = child.core().label();
+    pub(crate) fn add_overdue(&self, child: &dyn AnyActor, setting: Option<&'static str>) {
+        let (label, place) = (child.core().label(), last_place(child));
         let mut outcome = lock(&self.outcome);
-        outcome.overdue.push((label, last_place(child), setting));
+        outcome.overdue.push((label, place, setting));
         outcome.backlog += child.queued();
     }
 
     pub(super) fn add_killed(&self, actors: &[Arc<dyn AnyActor>]) {
-        let mut outcome = lock(&self.outcome);
         for actor in actors {
             let killed = (Arc::clone(actor), last_place(&**actor));
+            let mut outcome = lock(&self.outcome);
             if outcome.killed.insert(actor.id.get(), killed).is_none() {
                 outcome.backlog += actor.queued();
             }
@@ -183,7 +183,11 @@ impl ShutdownState {
     }
 }
 
-/// Returns None for a supervisor or a pool, which only waits for its children.
+/// Returns None for an actor that only waits for others: a supervisor, a pool, a relay, or a parent after its `on_stop`.
 fn last_place(actor: &dyn AnyActor) -> Option<Place> {
-    actor.supervised().is_none().then(|| actor.place())
+    let links = actor.links_if_any();
+    let only_waits = actor.supervised().is_some()
+        || actor.supervised_by().is_some_and(|it| it.is_relay())
+        || links.is_some_and(|it| !lock(&it.children).stopping().is_empty());
+    (!only_waits).then(|| actor.place())
 }
