@@ -31,6 +31,8 @@ for (const { trouble, headline, label } of CASES) {
     const ofAll = await sum(".messages .note");
     await page.locator("#search").fill("Db.");
     assert.equal(await sum(".messages .note"), ofActor);
+    const [, share] = (await page.locator("#figure-failures").textContent()).match(/s\D*([\d.]+ %) of Db\.Query$/);
+    await sees(page, ".messages tbody", new RegExp(`^Db\\.Query.*${share}`));
     await click(page, "Failed requests");
     await sees(page, ".tally", new RegExp(`^${label}.*\\.${ofAll.toLocaleString("en")}$`));
   });

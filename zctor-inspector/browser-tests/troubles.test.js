@@ -79,7 +79,7 @@ browserTest("failed requests, growth and memory are shown, also on a phone with 
   Object.assign(frame.protocols[1], { actors: 5000, actor_growth: 1200, mail: 7, mail_growth: -3 });
   frame.process = { memory: 400 << 20, memory_limit: 1 << 30, memory_growth: 50 << 20, cpu: 0.35 };
   const page = await openMock(stage, { live }, { width: 400 });
-  await sees(page, "#figure-failures:has(.badge.wrong)", /25 %.*45 a second/);
+  await sees(page, "#figure-failures:has(.badge.wrong)", /45\/s.*25 % of Bank\.Pay/);
   await sees(page, "#figure-memory", /of 1 GiB400 MiB\+50 MiB in 1 min/);
   await sees(page, "#figure-cpu", "0.35");
   await sees(page, "[aria-label='Failing requests']", /Bank.Pay25 %/);

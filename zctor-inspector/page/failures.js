@@ -10,10 +10,7 @@ const FAILURE_KINDS = {
   refused: ["refused", "The mailbox was full, a circuit breaker was open, or the actor had stopped."],
   crashed: ["crashed", "The handler of the request crashed."],
   unreachable: ["unreachable", "The node had left the cluster, or the replica group was unavailable."],
-  errors: [
-    "answered with an error",
-    "The handler returned its declared error. That may be an ordinary answer, so the shares and rates include it only while it is a problem.",
-  ],
+  errors: ["answered with an error", "The handler returned its declared error, which may be an ordinary answer."],
 };
 
 export const ERRORS_HELP = "The handler returned an error, or crashed";
@@ -21,7 +18,7 @@ export const ERRORS_HELP = "The handler returned an error, or crashed";
 /** The column of the requests that fail now. */
 export const FAILING_COLUMN = {
   head: "Failing",
-  help: "The share of the requests that fail now",
+  help: "The share of the message that fails most often now, and all failures a second",
   cell: failing,
   value: (/** @type {Failing} */ counted) => counted.failure_share,
 };

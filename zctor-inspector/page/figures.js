@@ -3,6 +3,7 @@
 /** @import { Content } from "./dom.js" */
 import { chart, series } from "./chart.js";
 import { h } from "./dom.js";
+import { failingMessages } from "./failures.js";
 import { bytes, duration, number, percent, signed } from "./format.js";
 import { mark, sampledTag } from "./parts.js";
 import { failuresTone } from "./severity.js";
@@ -42,6 +43,7 @@ export function figures(frame) {
   const opens = (kind, label) => h("button.link", { onclick: () => update({ dialog: { kind } }) }, label);
   const blocked = !!totals.blocked_workers && h("span.bad", {}, `${totals.blocked_workers} blocked`);
   const tone = failuresTone(frame);
+  const worst = failingMessages(frame).find((each) => !frame.internal_protocols?.includes(each.protocol));
   return h(
     "section.figures.card",
     { "aria-label": "Figures" },
@@ -50,9 +52,9 @@ export function figures(frame) {
     figure(
       "failures",
       opens("failures", "Failed requests"),
-      h("span", { class: tone && `toned ${tone}` }, percent(totals.failure_share)),
+      h("span", { class: tone && `toned ${tone}` }, number(totals.failure_rate), !!totals.failure_rate && "/s"),
       5,
-      h("span.marked", {}, mark(tone), !!totals.failure_rate && `${number(totals.failure_rate)} a second`),
+      h("span.marked", {}, mark(tone), worst && `${percent(worst.failure_share)} of ${worst.kind}`),
     ),
     figure("mail", "Mail waiting", number(totals.mail), 50, growth("mail_growth")),
     figure("p99", "99 % handled in", duration(totals.handling?.p99), 1e-6, sampledTag()),

@@ -11,6 +11,7 @@ use super::family::Value::{Count, Time, Times};
 use super::family::{Family, Labels, Series, Value};
 use super::reading::{Live, Reading, mail};
 use crate::model::text::UNKNOWN;
+use crate::record::declared_errors;
 use crate::record::process::Usage;
 
 /// The metrics whose number of series does not depend on the number of actors.
@@ -106,7 +107,7 @@ pub(super) const GENERAL: &[Family] = &[
     Family::new(
         Counter,
         "zctor_requests_failed_total",
-        "Requests that failed, as their callers saw it.",
+        "Requests that failed, as their callers saw it. The kind error is the declared error.",
         failed_requests,
     ),
     Family::new(
@@ -261,20 +262,23 @@ fn dropped(reading: &Reading) -> Series {
 fn failed_requests(reading: &Reading) -> Series {
     let mut series = Series::new();
     for protocol in protocols(reading) {
+        let mut add = |message, kind: &str, count| {
+            let mut labels = message_labels(protocol, message);
+            labels.push(("kind", kind.to_owned()));
+            series.push((labels, Count(count)));
+        };
+        for message in &protocol.messages {
+            add(message.name, "error", declared_errors(message));
+        }
         for &kind in &FailureKind::ALL[..] {
             let mut rest = protocol.failures.of(kind);
-            let mut add = |message, count| {
-                let mut labels = message_labels(protocol, message);
-                labels.push(("kind", kind.name().to_owned()));
-                series.push((labels, Count(count)));
-            };
             for message in &protocol.messages {
-                add(message.name, message.failures.of(kind));
+                add(message.name, kind.name(), message.failures.of(kind));
                 rest = rest.saturating_sub(message.failures.of(kind));
             }
             // Few programs have values that a `Recipient` returns, so these series come on demand.
             if rest > 0 {
-                add(UNKNOWN, rest);
+                add(UNKNOWN, kind.name(), rest);
             }
         }
     }

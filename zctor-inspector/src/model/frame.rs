@@ -6,7 +6,6 @@ use serde::Serialize;
 use zctor::observe::FailureKind;
 
 use super::actor::{ActorRef, is_default};
-use super::encode::rounded;
 use super::health::{Health, Severity, optional_severity, severity};
 
 /// The number of frames that are kept.
@@ -81,23 +80,11 @@ pub(crate) struct Failed {
     pub(crate) failures: Option<Failures>,
     /// The answers since the start that were the handler's declared error.
     pub(crate) errors: u64,
+    /// The failures and the declared errors, a second.
     pub(crate) failure_rate: Option<f64>,
+    /// The share of the variant that fails most often.
     pub(crate) failure_share: Option<f64>,
     pub(crate) skipped: u64,
-    /// All requests and the declared errors, a second.
-    #[serde(skip)]
-    pub(crate) request_rate: f64,
-    #[serde(skip)]
-    pub(crate) error_rate: f64,
-}
-
-impl Failed {
-    /// Includes declared errors in the rate and the share of failures.
-    pub(crate) fn include_errors(&mut self, error_rate: f64) {
-        let rate = self.failure_rate.unwrap_or(0.0) + error_rate;
-        self.failure_rate = Some(rounded(rate));
-        self.failure_share = Some(rounded(rate / self.request_rate.max(rate).max(1e-9)));
-    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]

@@ -5,6 +5,16 @@ use zctor_health::Report;
 
 use crate::model::frame::Failures;
 
+/// Returns the answers of a variant that were its declared error.
+pub(crate) fn declared_errors(message: &MessageMetrics) -> u64 {
+    // Each replica counts the errors of its whole group, but handles none of its messages.
+    if message.handled > 0 {
+        message.errors
+    } else {
+        0
+    }
+}
+
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RequestCounts {
     /// The requests that have reached a handler or a route.
@@ -78,8 +88,7 @@ impl RequestCounts {
             answers,
             failures,
             after_exit,
-            // Each replica counts the errors of its whole group, but handles none of its messages.
-            errors: sum(|it| if it.handled > 0 { it.errors } else { 0 }),
+            errors: sum(declared_errors),
             skipped: sum(|it| it.skipped),
         }
     }
@@ -91,6 +100,19 @@ impl RequestCounts {
             + self
                 .turned_away
                 .min(self.failures.total() - self.failures.crashed)
+    }
+
+    /// Returns the failed requests, which include the declared errors.
+    pub(super) fn failed(self) -> u64 {
+        self.failures.total() + self.errors
+    }
+
+    /// Returns the share of the requests that have failed, from 0 to 1.
+    pub(super) fn failed_share(self) -> f64 {
+        let share = |part: u64, whole: u64| part as f64 / whole.max(1) as f64;
+        // A store's node also answers the calls of other nodes, which are not its requests.
+        let errors = share(self.errors, self.requests().max(self.answers));
+        (share(self.failures.total(), self.requests()) + errors).min(1.0)
     }
 
     pub(super) fn since(self, earlier: RequestCounts) -> RequestCounts {

@@ -94,7 +94,7 @@ impl Figures {
                     .fold(RequestCounts::default(), RequestCounts::plus)
             });
             frame.totals.requests = failed_requests(now, at_first, tick.window);
-            point.failures = now.since(at_last).failures.total();
+            point.failures = now.since(at_last).failed();
             for protocol in &new.protocols {
                 let earlier = first
                     .protocols
@@ -108,6 +108,13 @@ impl Figures {
                     tick.window,
                 );
             }
+            let counted = protocols
+                .values()
+                .filter(|it| !report.internal.contains(&it.name));
+            take_worst_share(
+                &mut frame.totals.requests,
+                counted.flat_map(|it| &it.messages),
+            );
         }
         frame.protocols = protocols.into_values().collect();
         if self.0.len() == WINDOW {
@@ -264,6 +271,7 @@ fn measure(
             last_error: last_error.map(|error| bounded(&error.text, QUOTE_BYTES)),
         });
     }
+    take_worst_share(&mut out.requests, &out.messages);
     out.name = new.name;
     out.spawned = new.spawned;
     out.restarts = new.restarts;
@@ -277,17 +285,26 @@ fn measure(
 
 fn failed_requests(now: RequestCounts, earlier: RequestCounts, window: f64) -> Failed {
     let new = now.since(earlier);
-    let failed = new.failures.total();
     Failed {
         failures: Some(now.failures),
         errors: now.errors,
-        failure_rate: Some(rate(failed, window)),
-        failure_share: Some(rounded(
-            failed as f64 / new.requests().max(failed).max(1) as f64,
-        )),
+        failure_rate: Some(rate(new.failed(), window)),
+        failure_share: Some(rounded(new.failed_share())),
         skipped: now.skipped,
-        request_rate: rate(new.requests(), window),
-        error_rate: rate(new.errors, window),
+    }
+}
+
+/// Gives a sum of variants the share of the one that fails most often. A share of all their messages
+/// would be diluted by ticks, stream items and the further asks that a request causes.
+fn take_worst_share<'a>(sum: &mut Failed, variants: impl IntoIterator<Item = &'a Message>) {
+    let rate = |failed: &Failed| failed.failure_rate.unwrap_or(0.0);
+    let failing = variants
+        .into_iter()
+        .map(|it| &it.requests)
+        .filter(|it| rate(it) > 0.0);
+    // The sum keeps its own share if only values without a variant fail.
+    if let Some(worst) = failing.min_by(|a, b| rate(b).total_cmp(&rate(a))) {
+        sum.failure_share = worst.failure_share;
     }
 }
 

@@ -11,7 +11,7 @@ use super::keys::UnlistedKeys;
 use super::unknown_keys::UnknownKeys;
 use crate::model::actor::{Actor, State, find};
 use crate::model::encode::seconds;
-use crate::model::frame::{Frame, Point};
+use crate::model::frame::Frame;
 use crate::model::kind::{Kind, Kinds, Population, Requests};
 use crate::model::limits::{CANCELLATIONS, ERRORS, FAILURES, REPEATED};
 use crate::model::recurrence::Offered;
@@ -159,7 +159,7 @@ impl KindReader {
             for (message, counts, errors) in variants.chain([others]) {
                 let key = (protocol.name, message);
                 let before = self.before.insert(key, counts).unwrap_or_default();
-                if tick.n == 1 || counts.failures.total() + counts.errors == 0 {
+                if tick.n == 1 || counts.failed() == 0 {
                     continue;
                 }
                 let mut new = counts.since(before);
@@ -180,25 +180,12 @@ impl KindReader {
         }
     }
 
-    /// Adds the growth and the trouble of each kind to a frame. Declared errors become a part of
-    /// the rates of failures while they are a problem.
-    pub(super) fn describe(&self, frame: &mut Frame, point: &mut Point, tick: Tick) {
+    /// Adds the growth and the trouble of each kind to a frame.
+    pub(super) fn describe(&self, frame: &mut Frame) {
         for protocol in &mut frame.protocols {
             if let Some(kind) = self.kinds.get(protocol.name) {
                 protocol.actor_growth = kind.actors.growth();
                 protocol.mail_growth = kind.mail.growth();
-                for message in &mut protocol.messages {
-                    let requests = kind.requests.get(message.name);
-                    if requests.is_some_and(|requests| requests.errors.high_since.is_some()) {
-                        let errors = message.requests.error_rate;
-                        message.requests.include_errors(errors);
-                        protocol.requests.include_errors(errors);
-                        if !frame.internal_protocols.contains(&protocol.name) {
-                            frame.totals.requests.include_errors(errors);
-                            point.failures += (errors * tick.step).ceil() as u64;
-                        }
-                    }
-                }
             }
             let problems = frame.health.problems.iter();
             let own = problems.filter(|problem| problem.protocol == Some(protocol.name));

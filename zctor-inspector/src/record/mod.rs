@@ -37,6 +37,7 @@ use zctor::stopping::Crash;
 
 use self::actors::Tick;
 pub(crate) use self::actors::reference;
+pub(crate) use self::counts::declared_errors;
 use self::events::EventReader;
 use self::figures::Figures;
 pub(crate) use self::figures::timing;
@@ -196,7 +197,7 @@ impl Recorder {
         let (mut frame, point) =
             self.figures
                 .read(metrics, &report, &self.actors, &unlisted, &changes, tick);
-        let mut point = Point {
+        let point = Point {
             crashes,
             problems: verdict.health.problem_count,
             severity: verdict.health.severity,
@@ -207,7 +208,7 @@ impl Recorder {
         frame.health = verdict.health;
         (frame.process, frame.panels) = (process, reports::panels(&report));
         frame.internal_protocols.clone_from(&report.internal);
-        self.kinds.describe(&mut frame, &mut point, tick);
+        self.kinds.describe(&mut frame);
         frame.lists = lists::lists(&self.actors, &frame.protocols);
         frame.graph.groups = graph::groups(&self.actors, &unlisted, &frame.protocols);
         self.senders

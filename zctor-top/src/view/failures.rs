@@ -2,14 +2,43 @@
 
 use std::cmp::Reverse;
 
-use crate::api::Failing;
-use crate::text::{count, percent};
+use crate::api::{Failing, Frame, Message, Protocol};
+use crate::text::{count, percent, rate};
 
 /// Returns the share of the requests that fail now, or a dash if that is not measured.
 pub fn share(failing: &Failing) -> String {
     failing
         .failure_share
         .map_or_else(|| "-".to_owned(), percent)
+}
+
+/// Returns the variants whose requests fail now, each with its failures a second, the worst first.
+pub fn ranked(frame: &Frame) -> Vec<(f64, &Protocol, &Message)> {
+    let mut failing = Vec::new();
+    for protocol in &frame.protocols {
+        for message in &protocol.messages {
+            if let Some(failed) = message.failing.failure_rate.filter(|failed| *failed > 0.0) {
+                failing.push((failed, protocol, message));
+            }
+        }
+    }
+    failing.sort_by(|(a, ..), (b, ..)| b.total_cmp(a));
+    failing
+}
+
+/// Returns all failures a second, with the share of the variant that fails most often.
+pub fn total(frame: &Frame) -> Option<String> {
+    let mut text = format!("{} failed/s", rate(frame.totals.failing.failure_rate?));
+    let mut failing = ranked(frame).into_iter();
+    if let Some((_, kind, worst)) = failing.find(|(_, kind, _)| !frame.is_internal(&kind.name)) {
+        text += &format!(
+            " ({} of {}.{})",
+            share(&worst.failing),
+            kind.name,
+            worst.name
+        );
+    }
+    Some(text)
 }
 
 /// Returns the failures since the start, the most frequent kind first, if there are any.

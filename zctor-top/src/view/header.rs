@@ -4,11 +4,12 @@ use ratatui::style::Stylize;
 use ratatui::text::{Line, Span};
 
 use super::checks::circumstances;
+use super::failures;
 use super::severity::Level;
 use super::sheet::{FAINT, PLAIN, WARNING, WELL, WRONG};
 use crate::api::{Frame, Point, Process};
 use crate::state::{State, TABS};
-use crate::text::{bytes, count, fit, percent, rate, signed, time, wrap};
+use crate::text::{bytes, count, fit, rate, signed, time, wrap};
 
 const BARS: [&str; 8] = ["▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
 
@@ -94,11 +95,7 @@ pub fn figures(state: &State, frame: &Frame, width: usize) -> Vec<Line<'static>>
     let figures = [
         Some(plural(totals.actors, "actor")),
         Some(format!("{} messages/s", rate(totals.rate))),
-        totals
-            .failing
-            .failure_rate
-            .zip(totals.failing.failure_share)
-            .map(|(failed, share)| format!("{} failed/s ({})", rate(failed), percent(share))),
+        failures::total(frame),
         Some(format!("{} waiting", count(totals.mail))),
         totals
             .handling

@@ -66,15 +66,7 @@ pub fn lists(sheet: &mut Sheet, state: &State, frame: &Frame, entries: usize) {
 
 /// Ranks the kinds of messages whose requests fail now, if there are any.
 fn failing_requests(sheet: &mut Sheet, frame: &Frame, entries: usize) {
-    let mut failing = Vec::new();
-    for protocol in &frame.protocols {
-        for message in &protocol.messages {
-            if let Some(failed) = message.failing.failure_rate.filter(|failed| *failed > 0.0) {
-                failing.push((failed, protocol, message));
-            }
-        }
-    }
-    failing.sort_by(|(a, ..), (b, ..)| b.total_cmp(a));
+    let failing = failures::ranked(frame);
     if !failing.is_empty() {
         sheet.heading(sheet.columns("Failing requests", &["share", "/s"]));
     }

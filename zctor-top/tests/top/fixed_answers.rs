@@ -148,7 +148,7 @@ fn failures_growth_memory_and_panels_are_shown_and_printed() {
         &top.app.plain_text(),
         &[
             "30 equal problems",
-            "45 failed/s (25 %)",
+            "45 failed/s (25 % of Bank.Pay)",
             memory,
             "CPU 0.35",
             kinds,
