@@ -69,6 +69,9 @@ pub struct ActorSnapshot {
     /// The number of senders that wait for a slot in the mailbox.
     #[doc(hidden)]
     pub waiting_senders: u32,
+    /// The number of slots that messages have freed, which wraps. Without metrics it counts all handled messages.
+    #[doc(hidden)]
+    pub freed_slots: u32,
     /// True if an ask is in the mailbox. Always false if metrics are off.
     #[doc(hidden)]
     pub has_queued_ask: bool,

@@ -72,9 +72,21 @@ pub(crate) fn read<'a>(
         waits_for: waits(actor),
         breakers: breaker_states(core),
         waiting_senders: actor.room().map_or(0, |room| room.count()),
+        freed_slots: freed_slots(&**actor),
         has_queued_ask: queued.any(|(name, _)| asks().any(|ask| ask.name() == *name)),
         metrics,
     }
+}
+
+/// Ticks, stream items and messages of high priority are handled too, but have had no slot.
+fn freed_slots(actor: &dyn AnyActor) -> u32 {
+    let Some(meter) = ActorMeter::of(actor.core()) else {
+        return actor.stats().handled() as u32;
+    };
+    let variants = actor.core().variants().iter().enumerate();
+    variants
+        .filter(|(_, variant)| !variant.is_high())
+        .fold(0, |sum, (index, _)| sum.wrapping_add(meter.dequeued(index)))
 }
 
 /// Returns the state of each variant's breaker, without making one.

@@ -27,7 +27,11 @@ pub(super) fn slow_mailbox(
     {
         return None;
     }
-    let mut detail = format!("its callers wait {}; {}", span(wait), waiting(actor));
+    let mut detail = format!(
+        "its callers wait at least {}; {}",
+        span(wait),
+        waiting(actor)
+    );
     if track.senders > 0 {
         detail = format!(
             "{detail}, and {} for a slot",

@@ -55,7 +55,8 @@ pub(crate) struct Counts {
     pub(crate) handled: u64,
     pub(crate) returned: u64,
     pub(crate) mail: u64,
-    pub(crate) senders: u64,
+    /// The slots of its mailbox that messages have freed. The number wraps.
+    pub(crate) freed_slots: u32,
     /// The handling time of `timed` messages.
     pub(crate) nanos: u64,
     pub(crate) timed: u64,

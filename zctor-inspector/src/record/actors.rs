@@ -232,7 +232,7 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
         handled: actor.stats.handled(),
         returned: actor.stats.returned(),
         mail: row.mail,
-        senders: actor.waiting_senders.into(),
+        freed_slots: actor.freed_slots,
         nanos: metrics.map_or(0, |metrics| metrics.handling_total.as_nanos() as u64),
         timed: metrics.map_or(0, |metrics| metrics.handling_count),
     };
@@ -276,9 +276,10 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
     track.growth = counts.mail.wrapping_sub(past.mail).cast_signed();
     track.refused = counts.returned.saturating_sub(past.returned);
     track.handled = counts.handled.saturating_sub(past.handled);
-    track.senders = counts.senders;
+    track.senders = actor.waiting_senders.into();
+    let freed_slots = f64::from(counts.freed_slots.wrapping_sub(past.freed_slots));
     // The message in hand counts too, or a slow handler would seem up to twice as slow.
-    track.slot_wait = counts.senders as f64 * tick.window / (track.handled + 1) as f64;
+    track.slot_wait = track.senders as f64 * tick.window / (freed_slots + 1.0);
     row.rate = rate(track.handled, tick.window);
     let mean = counts
         .nanos

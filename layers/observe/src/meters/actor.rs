@@ -472,6 +472,11 @@ impl ActorMeter {
         }
     }
 
+    /// Returns the count of a variant's messages that have left the mailbox. It wraps.
+    pub(crate) fn dequeued(&self, variant: usize) -> u32 {
+        self.stamps.dequeued(variant)
+    }
+
     fn log(&self, write: impl FnOnce(&mut WatchLog)) {
         if self.is_watched.load(Relaxed)
             && let Some(log) = &mut *lock(&self.watch)

@@ -78,6 +78,8 @@ pub(super) struct Stamps {
     pub(super) sent: SentCounts,
     /// The numbers of each variant, between two gaps.
     taken: Box<[Numbers]>,
+    /// The number of the first message of each variant.
+    first: u32,
     /// Senders take messages out as well, by the policy `drop_oldest`.
     evicts: bool,
     /// The stamps of each variant that has had one, by number. Boxed, as the fields above are read
@@ -121,6 +123,7 @@ impl Stamps {
         Stamps {
             sent: SentCounts::new(variants, first),
             taken: numbers.collect(),
+            first,
             evicts,
             queues: Box::default(),
         }
@@ -129,6 +132,14 @@ impl Stamps {
     #[inline]
     fn taken(&self, variant: usize) -> &Numbers {
         &self.taken[GAP + variant]
+    }
+
+    /// Returns the count of a variant's messages that have left the mailbox. It wraps.
+    pub(super) fn dequeued(&self, variant: usize) -> u32 {
+        self.taken(variant)
+            .next
+            .load(Relaxed)
+            .wrapping_sub(self.first)
     }
 
     /// Numbers a message that is about to be pushed, and stamps it if it is a sample.
