@@ -37,11 +37,12 @@ browserTest("crash of a killed program can be read and saved, even after the nex
   await stage.troubles(new URL(url).host);
   await sees(page, "#verdict.unknown", "The program has started again");
   await sees(page, "dialog pre", BACKTRACE);
+  const { copy } = await stage.saveAndOpen(page, page.locator("dialog"));
+  await sees(copy, "dialog pre", BACKTRACE);
+  assert.equal(await copy.getByRole("button", { name: "Save" }).count(), 0);
+  await Promise.all([page.waitForEvent("download"), press(page, "s")]);
   await press(page, "Escape");
   await address(page, /^#tab=Tree&run=[\w-]+$/);
-  const { copy } = await stage.saveAndOpen(page);
-  await copy.evaluate((n) => void (location.hash = `event=${n}`), loaded.url().split("/").at(-1));
-  await sees(copy, "dialog pre", BACKTRACE);
 
   await follow(page, "Show the new run");
   await sees(page, "#verdict.well", "All well");

@@ -163,9 +163,9 @@ export class Stage {
     return page;
   }
 
-  /** Presses Save, and opens the file in a browser without a network. */
-  async saveAndOpen(page) {
-    const [download] = await Promise.all([page.waitForEvent("download"), click(page, "Save")]);
+  /** Presses Save in a part of the page, and opens the file in a browser without a network. */
+  async saveAndOpen(page, part = page) {
+    const [download] = await Promise.all([page.waitForEvent("download"), click(part, "Save")]);
     const file = join(await this.folder(), download.suggestedFilename());
     await download.saveAs(file);
     const url = pathToFileURL(file).href;

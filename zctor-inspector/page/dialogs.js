@@ -10,6 +10,7 @@ import { duration, number, percent } from "./format.js";
 import { isReachable, travel } from "./history.js";
 import { KEY_HELP } from "./keys.js";
 import { badge, iconButton, messageLink, meter, sampledTag, sentence, table } from "./parts.js";
+import { saveButton } from "./save.js";
 import { statusTone } from "./severity.js";
 import { clock, state, update } from "./state.js";
 
@@ -197,6 +198,7 @@ function eventBody({ n, actor, text, location, has_backtrace, frame }) {
       {},
       isReachable(frame) && h("button.button", { onclick: goThere }, "Go to this moment"),
       actor && h("button.button", { onclick: () => select(actor) }, "Inspect the actor"),
+      saveButton(),
     ),
   ];
 }

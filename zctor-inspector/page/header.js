@@ -5,7 +5,7 @@ import { OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
 import { duration, plural } from "./format.js";
 import { badge, icon, iconButton, sentence } from "./parts.js";
-import { save } from "./save.js";
+import { saveButton } from "./save.js";
 import { statusTone } from "./severity.js";
 import { clock, isLive, state, update } from "./state.js";
 import { toggleTheme } from "./theme.js";
@@ -71,14 +71,7 @@ export function header() {
     h(
       "div.tools",
       {},
-      state.frame &&
-        state.connection !== "saved" &&
-        h(
-          "button.button",
-          { title: "Save the page with its data as one file (s)", onclick: save },
-          icon("save"),
-          "Save",
-        ),
+      saveButton(),
       iconButton("theme", "Light or dark", toggleTheme),
       h("button.button.square.wide-only", { "aria-label": "Keys", title: "Keys (?)", onclick: showKeys }, "?"),
     ),

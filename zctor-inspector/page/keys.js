@@ -26,7 +26,8 @@ export const KEY_HELP = [
 
 /** @param {KeyboardEvent} event */
 export function onPageKey(event) {
-  if (state.dialog || event.target instanceof HTMLInputElement || event.target instanceof HTMLSelectElement) return;
+  if (state.dialog) return onKey(event, { s: save });
+  if (event.target instanceof HTMLInputElement || event.target instanceof HTMLSelectElement) return;
   onKey(event, {
     ...Object.fromEntries(tabNames().map((tab) => [TABS.indexOf(tab) + 1, () => openTab(tab)])),
     "/": focusSearch,

@@ -1,7 +1,9 @@
 // Writes the page as one file: with what this tab has, and with the program's history if the program answers.
 
 import { OTHER_NODE, request } from "./client.js";
+import { h } from "./dom.js";
 import { viewFields } from "./fragment.js";
+import { icon } from "./parts.js";
 import { dateOf, state, toast } from "./state.js";
 
 /** The document before the first drawing. */
@@ -12,6 +14,12 @@ const TAG = "script";
 const [OPEN, CLOSE] = [`<${TAG} type="application/json" id="zctor-saved">`, `</${TAG}>`];
 
 const TIMEOUT_MS = 150_000;
+
+export function saveButton() {
+  if (!state.frame || state.connection === "saved") return null;
+  const props = { key: "save", title: "Save the page with its data as one file (s)", onclick: save };
+  return h("button.button", props, icon("save"), "Save");
+}
 
 export async function save() {
   const { info, newest } = state;
