@@ -1,9 +1,10 @@
 //! The rows of all actors, updated in place from each snapshot.
 
+use std::collections::HashMap;
 use std::rc::Rc;
 
 use zctor::CircuitState;
-use zctor::observe::{self, ActorSnapshot, ActorState, WaitKind, WaitsFor};
+use zctor::observe::{self, ActorSnapshot, ActorState, WaitKind};
 use zctor::spawning::ActorLabel;
 
 use crate::model::actor::{
@@ -20,6 +21,7 @@ const ENDED_FRAMES: u64 = 5;
 const ENDED_ACTORS: usize = 100;
 /// The most waits of a row.
 const WAITS: usize = 32;
+const ON_STOP: &str = "on_stop";
 
 /// The frame that is being taken.
 #[derive(Clone, Copy)]
@@ -78,6 +80,7 @@ pub(super) fn update(
 ) -> Changes {
     let mut changes = Changes::default();
     let mut waits = Vec::new();
+    let stopping = stopping_children(&snapshot);
     let (known, mut cursor) = (rows.len(), 0);
     for mut actor in snapshot {
         let id = actor.label.id().get();
@@ -95,9 +98,11 @@ pub(super) fn update(
         note_standstill(row, &actor, tick.now);
         note_long_poll(row, &actor, declared, tick.now);
         count(row, &actor, tick, &mut changes);
-        note_conditions(row, !actor.waits_for.is_empty(), tick.now);
-        if !actor.waits_for.is_empty() {
-            waits.push((id, actor.waits_for));
+        let child = stopping.get(&id).filter(|_| actor.hook == Some(ON_STOP));
+        let is_waiting = !actor.waits_for.is_empty() || child.is_some();
+        note_conditions(row, is_waiting, tick.now);
+        if is_waiting {
+            waits.push((id, actor.waits_for, child));
         }
     }
     // An actor may be registered later than one with a higher id.
@@ -106,17 +111,27 @@ pub(super) fn update(
     }
     retire(rows, tick);
     link_parents(rows);
-    for (id, waits) in waits {
+    for (id, waits, child) in waits {
         let waits = waits
             .iter()
-            .take(WAITS)
-            .map(|each| wait(rows, each))
-            .collect();
+            .map(|each| wait(rows, &each.actor, each.kind, each.message));
+        let exit = child.map(|child| wait(rows, child, WaitKind::End, ""));
+        let waits = waits.chain(exit).take(WAITS).collect();
         if let Some(index) = position(rows, id) {
             rows[index].waits_for = waits;
         }
     }
     changes
+}
+
+/// Returns a child that is stopping for each parent that has one. A parent stops its children as a
+/// part of `on_stop`, and the snapshot does not list that wait.
+fn stopping_children(snapshot: &[ActorSnapshot]) -> HashMap<u64, ActorLabel> {
+    let stops = |it: &&ActorSnapshot| it.state == ActorState::Stopping || it.hook == Some(ON_STOP);
+    let children = snapshot.iter().filter(stops);
+    children
+        .filter_map(|child| Some((child.parent?.get(), child.label.clone())))
+        .collect()
 }
 
 fn new_row(actor: &ActorSnapshot, tick: Tick) -> Actor {
@@ -356,12 +371,12 @@ fn link_parents(rows: &mut [Actor]) {
     }
 }
 
-fn wait(rows: &[Actor], wait: &WaitsFor) -> Wait {
+fn wait(rows: &[Actor], actor: &ActorLabel, kind: WaitKind, message: &'static str) -> Wait {
     Wait {
-        actor: reference(rows, &wait.actor),
-        message: wait.message,
-        protocol: wait.actor.protocol(),
-        kind: match wait.kind {
+        actor: reference(rows, actor),
+        message,
+        protocol: actor.protocol(),
+        kind: match kind {
             WaitKind::Answer => Awaited::Answer,
             WaitKind::Capacity => Awaited::Capacity,
             WaitKind::Start => Awaited::Start,
