@@ -240,11 +240,16 @@ fn note_long_poll(row: &mut Actor, actor: &ActorSnapshot, declared: &Declaration
     }
 }
 
+/// Returns the messages whose handler was called. The runtime's count includes the skipped asks.
+pub(super) fn handled(actor: &ActorSnapshot) -> u64 {
+    actor.stats.handled().saturating_sub(actor.stats.skipped())
+}
+
 /// Updates the counts, and the figures of the window.
 fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Changes) {
     let metrics = actor.metrics.as_ref();
     let counts = Counts {
-        handled: actor.stats.handled(),
+        handled: handled(actor),
         returned: actor.stats.returned(),
         mail: row.mail,
         freed_slots: actor.freed_slots,

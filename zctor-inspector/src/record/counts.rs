@@ -5,6 +5,12 @@ use zctor_health::Report;
 
 use crate::model::frame::Failures;
 
+/// Returns the messages of a variant whose handler was called. The runtime's count includes the
+/// skipped asks.
+pub(super) fn handled(message: &MessageMetrics) -> u64 {
+    message.handled.saturating_sub(message.skipped)
+}
+
 /// Returns the answers of a variant that were its declared error.
 pub(crate) fn declared_errors(message: &MessageMetrics) -> u64 {
     // Each replica counts the errors of its whole group, but handles none of its messages.
@@ -65,14 +71,15 @@ impl RequestCounts {
         report: &Report,
     ) -> RequestCounts {
         let sum = |count: fn(&MessageMetrics) -> u64| messages.iter().map(count).sum::<u64>();
-        let (handled, forwarded) = (sum(|it| it.handled), sum(|it| it.forwarded));
+        let forwarded = sum(|it| it.forwarded);
         let (arrived, turned_away, answers) = if report.routed.contains(&protocol.name) {
             // Each call passes a proxy once. The actors also get its further attempts, the calls of
             // other nodes, stored messages and the queries of watches.
-            (forwarded, 0, handled)
+            (forwarded, 0, sum(handled))
         } else {
-            let arrived = handled + forwarded;
-            (arrived, protocol.returned + sum(|it| it.dropped), arrived)
+            let arrived = sum(|it| it.handled) + forwarded;
+            let turned_away = protocol.returned + sum(|it| it.dropped);
+            (arrived, turned_away, sum(handled) + forwarded)
         };
         let after_exit = failures.after_exit();
         let failures = Failures {

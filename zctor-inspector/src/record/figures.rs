@@ -6,7 +6,7 @@ use zctor::observe::{ProtocolMetrics, SystemMetrics, Times};
 use zctor_health::Report;
 
 use super::actors::{Changes, Tick};
-use super::counts::RequestCounts;
+use super::counts::{RequestCounts, handled};
 use super::keys::UnlistedKeys;
 use crate::model::actor::{Actor, State};
 use crate::model::encode::{rate, rounded, seconds};
@@ -146,8 +146,9 @@ impl Figures {
                 lost: protocol.dropped,
             });
         }
+        let messages = metrics.protocols.iter().flat_map(|it| &it.messages);
         Reading {
-            handled: metrics.handled(),
+            handled: messages.map(handled).sum(),
             faults,
             metrics: Some(metrics),
         }
@@ -257,12 +258,10 @@ fn measure(
         out.messages.push(Message {
             name: message.name,
             rate: rate(
-                message
-                    .handled
-                    .saturating_sub(old.map_or(0, |old| old.handled)),
+                handled(message).saturating_sub(old.map_or(0, |old| handled(old))),
                 window,
             ),
-            handled: message.handled,
+            handled: handled(message),
             failed: message.failed,
             dropped: message.dropped,
             handling: timing(&handling),

@@ -50,7 +50,7 @@ impl Factory {
     fn read(&mut self, protocol: &ProtocolMetrics, declared: &Declarations, tick: Tick) {
         let (mut handled, mut undeclared) = (0, 0);
         for message in &protocol.messages {
-            handled += message.handled.saturating_sub(message.skipped);
+            handled += super::counts::handled(message);
             if !declared
                 .expected_failures
                 .contains(&(protocol.name, message.name))
