@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 /// The seconds of one step of a trend.
 pub(crate) const STEP: f64 = 5.0;
+const MINUTE: f64 = 60.0;
 /// The number of steps that are kept.
 const STEPS: usize = 121;
 
@@ -47,10 +48,13 @@ impl Trend {
         self.steps.iter().rev().copied()
     }
 
-    /// Returns the change within the last minute, or since the first value if that is younger.
-    pub(crate) fn growth(&self) -> i64 {
-        let earlier = self.backwards().take((60.0 / STEP) as usize).last();
-        let earlier = earlier.or(self.open.map(|(_, lowest)| lowest));
+    /// Returns the change within the last minute, or 0 while the inspector has `recorded` for fewer
+    /// seconds. A quantity that is younger than a minute has grown from 0.
+    pub(crate) fn growth(&self, recorded: f64) -> i64 {
+        if recorded < MINUTE {
+            return 0;
+        }
+        let earlier = self.backwards().nth((MINUTE / STEP) as usize - 1);
         self.latest.wrapping_sub(earlier.unwrap_or(0)).cast_signed()
     }
 }

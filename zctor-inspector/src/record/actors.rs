@@ -31,6 +31,8 @@ pub(super) struct Tick {
     /// The seconds since the frame before, and since the first one of the window.
     pub(super) step: f64,
     pub(super) window: f64,
+    /// The seconds since the first frame of all.
+    pub(super) recorded: f64,
     pub(super) clock: Clock,
 }
 

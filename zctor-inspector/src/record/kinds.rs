@@ -181,11 +181,11 @@ impl KindReader {
     }
 
     /// Adds the growth and the trouble of each kind to a frame.
-    pub(super) fn describe(&self, frame: &mut Frame) {
+    pub(super) fn describe(&self, frame: &mut Frame, tick: Tick) {
         for protocol in &mut frame.protocols {
             if let Some(kind) = self.kinds.get(protocol.name) {
-                protocol.actor_growth = kind.actors.growth();
-                protocol.mail_growth = kind.mail.growth();
+                protocol.actor_growth = kind.actors.growth(tick.recorded);
+                protocol.mail_growth = kind.mail.growth(tick.recorded);
             }
             let problems = frame.health.problems.iter();
             let own = problems.filter(|problem| problem.protocol == Some(protocol.name));

@@ -69,6 +69,8 @@ pub(crate) struct Recorder {
     pub(crate) startup: Startup,
     encoded: OnceCell<Bytes>,
     taken_at: Instant,
+    /// The time of the first frame.
+    began: Option<f64>,
     /// The times of the frames of the window.
     times: VecDeque<f64>,
     figures: Figures,
@@ -101,6 +103,7 @@ impl Recorder {
             startup: Startup::default(),
             encoded: OnceCell::new(),
             taken_at: Instant::now(),
+            began: None,
             times: VecDeque::new(),
             figures: Figures::default(),
             losses: Losses::default(),
@@ -171,7 +174,7 @@ impl Recorder {
         for event in incidents::stopped_children(&self.actors, &self.kinds.kinds, tick) {
             self.events.add(event);
         }
-        let process = usage.map(|usage| self.usage.read(usage, tick.now));
+        let process = usage.map(|usage| self.usage.read(usage, tick));
 
         let facts = Facts {
             clock: tick.clock,
@@ -208,7 +211,7 @@ impl Recorder {
         frame.health = verdict.health;
         (frame.process, frame.panels) = (process, reports::panels(&report));
         frame.internal_protocols.clone_from(&report.internal);
-        self.kinds.describe(&mut frame);
+        self.kinds.describe(&mut frame, tick);
         frame.lists = lists::lists(&self.actors, &frame.protocols);
         frame.graph.groups = graph::groups(&self.actors, &unlisted, &frame.protocols);
         self.senders
@@ -256,6 +259,7 @@ impl Recorder {
             now,
             step,
             window,
+            recorded: now - *self.began.get_or_insert(now),
             clock: Clock {
                 now,
                 window: (seconds(settings.interval).max(step) * 5.0).max(10.0),

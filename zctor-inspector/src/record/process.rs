@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::fs::read_to_string;
 
+use super::actors::Tick;
 use crate::model::encode::rounded;
 use crate::model::frame::Process;
 use crate::model::track::WINDOW;
@@ -31,7 +32,8 @@ pub(super) struct UsageReader {
 }
 
 impl UsageReader {
-    pub(super) fn read(&mut self, usage: Usage, now: f64) -> Process {
+    pub(super) fn read(&mut self, usage: Usage, tick: Tick) -> Process {
+        let now = tick.now;
         self.memory.note(now, usage.memory);
         let window = self.cpu.front().filter(|(at, _)| *at < now);
         let cpu = window.map_or(0.0, |(at, used)| (usage.cpu_seconds - used) / (now - at));
@@ -42,7 +44,7 @@ impl UsageReader {
         Process {
             memory: usage.memory,
             memory_limit: usage.memory_limit,
-            memory_growth: self.memory.growth(),
+            memory_growth: self.memory.growth(tick.recorded),
             cpu: rounded(cpu),
         }
     }
