@@ -8,7 +8,7 @@ use super::stalls::{BEHIND, FULL, blame, waiting};
 use super::steady::Memory;
 use super::waits::Waits;
 use crate::model::health::{Check, Severity};
-use crate::model::text::{counted, span};
+use crate::model::text::span;
 
 /// Finds callers that wait long. An ask waits for a slot and then for its turn, but the sender of a
 /// tell waits only for a slot, so old tells alone are backpressure at work.
@@ -27,17 +27,11 @@ pub(super) fn slow_mailbox(
     {
         return None;
     }
-    let mut detail = format!(
+    let detail = format!(
         "its callers wait at least {}; {}",
         span(wait),
         waiting(actor)
     );
-    if track.senders > 0 {
-        detail = format!(
-            "{detail}, and {} for a slot",
-            counted(track.senders, "sender")
-        );
-    }
     let (check, predicates) = match track.full_since.or(senders) {
         Some(_) => (Check::FullMailbox, FULL),
         None => (Check::OldMail, BEHIND),

@@ -142,9 +142,10 @@ pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option
         BEHIND
     };
     let detail = format!(
-        "{}, the oldest for {}",
-        waiting(actor),
-        span(facts.clock.now - since)
+        "{}, the oldest for {}{}",
+        wait(actor.mail, "message"),
+        span(facts.clock.now - since),
+        senders(actor)
     );
     blame(
         facts,
@@ -207,10 +208,11 @@ pub(super) fn full_mailbox(facts: &Facts<'_>, waits: &Waits, index: usize) -> Op
         refused => format!("{} just went back to senders", counted(refused, "message")),
     };
     let detail = format!(
-        "{} of {} taken for {}; {effect}",
+        "{} of {} taken for {}; {effect}{}",
         actor.in_mailbox(),
         counted(actor.capacity?, "place"),
-        span(facts.clock.now - since)
+        span(facts.clock.now - since),
+        senders(actor)
     );
     blame(facts, waits, index, Check::FullMailbox, since, FULL, detail)
 }
@@ -302,7 +304,19 @@ pub(super) fn blame(
     Some(finding.critical_if(!is_harmless))
 }
 
+/// Describes the queued messages of an actor, and the senders that wait behind them.
 pub(super) fn waiting(actor: &Actor) -> String {
-    let verb = if actor.mail == 1 { "waits" } else { "wait" };
-    format!("{} {verb}", counted(actor.mail, "message"))
+    format!("{}{}", wait(actor.mail, "message"), senders(actor))
+}
+
+fn senders(actor: &Actor) -> String {
+    match actor.track.senders {
+        0 => String::new(),
+        senders => format!("; {} for a slot", wait(senders, "sender")),
+    }
+}
+
+fn wait(count: u64, noun: &str) -> String {
+    let verb = if count == 1 { "waits" } else { "wait" };
+    format!("{} {verb}", counted(count, noun))
 }
