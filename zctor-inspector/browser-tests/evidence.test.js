@@ -52,6 +52,25 @@ browserTest("crash of a killed program can be read and saved, even after the nex
   await sees(page, ".event", "corrupt");
 });
 
+browserTest("short backtrace has only the program's frames, with or without debug information", async (stage) => {
+  const own = ["shop::lookup::{closure#0}", "<shop::Prices as shop::PriceActor>::quote\n      at ./src/price.rs:8:9"];
+  const others = [
+    "zctor_runtime::actor::task::poll_message_loop::{closure#1}",
+    "<<zctor_executor::on_tokio::task::Task>::poll::{closure#0} as core::ops::function::FnOnce<()>>::call_once",
+    "<&mut zctor_flow::Guarded as core::future::future::Future>::poll",
+    "<tokio::runtime::task::raw::RawTask>::poll",
+    "tokio::runtime::scheduler::multi_thread::worker::run",
+    "poll<axum::Route>\n      at /home/a/.cargo/registry/src/index.crates.io-19/axum-0.8.4/src/route.rs:7:1",
+    "start_thread\n      at ./nptl/pthread_create.c:442:8",
+  ];
+  const numbered = (/** @type {string[]} */ frames) => frames.map((frame, n) => `  ${n}: ${frame}`).join("\n");
+  const live = { ...healthyNews(), events: [crash(1)] };
+  const answers = { live, "events/1": { ...crash(1), backtrace: numbered([...own, ...others]) } };
+  const page = await openMock(stage, answers, { path: "/#run=1&event=1" });
+  await sees(page, "dialog summary", "All 9 frames");
+  assert.equal(await page.locator("dialog pre").first().textContent(), numbered(own));
+});
+
 browserTest("unwatched page follows each restart and keeps one run, and no confirmation outlives it", async (stage) => {
   const answers = {};
   /** @param {string} instance */

@@ -21,9 +21,9 @@ const CONTROLS = {
   kill: ["Kill", "It ends at once, with its children, and loses the message in hand. A supervisor may start it again."],
 };
 
-/** Matches a frame of the standard library or of the runtime. */
+/** Matches a frame of the standard library, tokio or zctor by its function, and of any dependency by its file. */
 const LIBRARY_FRAME =
-  /^ *\d+: <?(std|core|alloc|__rustc|zctor_(executor|extend|runtime|supervision))::|at \/rustc\/|zctor-(executor|extend|runtime|supervision)|layers\/(executor|extend|supervision)\/src|async[-_]task/;
+  /^ *\d+: (<|&|mut |dyn )*(std|core|alloc|__rustc|tokio|async_task|zctor(_\w+)?)::|at .*([\\/]rustc[\\/]|[\\/]registry[\\/]src[\\/]|zctor-runtime|layers[\\/](executor|extend|supervision)[\\/]src)/;
 
 const close = () => update({ dialog: null });
 
