@@ -53,6 +53,7 @@ pub(crate) struct Verdict {
 }
 
 pub(crate) fn run(facts: &Facts<'_>, memory: &mut Memory) -> Verdict {
+    memory.end_pauses(facts);
     let waits = Waits::new(facts);
     let findings = find(facts, &waits, memory);
     let mut checks = catalog::outcomes(facts);

@@ -12,7 +12,7 @@ use crate::model::text::{counted, span};
 
 pub(super) const BEHIND: [&str; 2] = ["is behind with its mail", "are behind with their mail"];
 pub(super) const FULL: [&str; 2] = ["has a full mailbox", "have full mailboxes"];
-const PAUSED: [&str; 2] = ["is paused", "are paused"];
+pub(super) const PAUSED: [&str; 2] = ["is paused", "are paused"];
 /// The router of a durable store repeats a refused call. So many attempts take about 3 s.
 const ATTEMPTS: u64 = 10;
 

@@ -7,8 +7,11 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use super::facts::Facts;
 use super::finding::Key;
 use super::merge::Candidate;
+use super::stalls::PAUSED;
+use crate::model::actor::{State, find};
 use crate::model::health::{Check, Severity};
 
 /// The number of frames for which a problem outlasts its condition.
@@ -39,6 +42,22 @@ impl Memory {
     /// Returns a problem that is still being reported.
     pub(super) fn reported(&self, key: &Key) -> Option<&Candidate> {
         self.known.get(key).map(|known| &known.candidate)
+    }
+
+    /// Forgets the pauses whose actors have been resumed. A pause is a command, so it does not flap.
+    pub(super) fn end_pauses(&mut self, facts: &Facts<'_>) {
+        let is_paused =
+            |id: &u64| find(facts.actors, *id).is_some_and(|it| it.state == State::Paused);
+        let ended = self.known.extract_if(.., |key, known| {
+            key.topic == PAUSED[1] && !known.candidate.blamed.iter().any(is_paused)
+        });
+        let ended: Vec<_> = ended.map(|(key, _)| key).collect();
+        // A pause also explains the requests that have failed since the frame before.
+        for (cause, at) in self.known.values_mut().flat_map(|it| &mut it.explained_by) {
+            if ended.contains(cause) {
+                *at = facts.clock.now;
+            }
+        }
     }
 
     /// Adds the candidates of a frame, and returns them with those that are still held.
