@@ -9,6 +9,8 @@ mod actors;
 mod caller_tests;
 mod counts;
 mod events;
+#[cfg(test)]
+mod figure_tests;
 mod figures;
 mod graph;
 mod history;
