@@ -31,8 +31,9 @@ for (const { trouble, headline, label } of CASES) {
     const ofAll = await sum(".messages .note");
     await page.locator("#search").fill("Db.");
     assert.equal(await sum(".messages .note"), ofActor);
-    const [, share] = (await page.locator("#figure-failures").textContent()).match(/s\D*([\d.]+ %) of Db\.Query$/);
-    await sees(page, ".messages tbody", new RegExp(`^Db\\.Query.*${share}`));
+    await page.locator("#search").fill("");
+    const [share, worst] = (await page.locator("#figure-failures .worst").textContent()).split(" of ");
+    await sees(page, `.messages tbody:has-text("${worst}") td strong`, new RegExp(`^${share}$`));
     await click(page, "Failed requests");
     await sees(page, ".tally", new RegExp(`^${label}.*\\.${ofAll.toLocaleString("en")}$`));
   });

@@ -54,7 +54,12 @@ export function figures(frame) {
       opens("failures", "Failed requests"),
       h("span", { class: tone && `toned ${tone}` }, number(totals.failure_rate), !!totals.failure_rate && "/s"),
       5,
-      h("span.marked", {}, mark(tone), worst && `${percent(worst.failure_share)} of ${worst.kind}`),
+      h(
+        "span.marked",
+        {},
+        mark(tone),
+        worst && h("span.worst", {}, `${percent(worst.failure_share)} of ${worst.kind}`),
+      ),
     ),
     figure("mail", "Mail waiting", number(totals.mail), 50, growth("mail_growth")),
     figure("p99", "99 % handled in", duration(totals.handling?.p99), 1e-6, sampledTag()),
