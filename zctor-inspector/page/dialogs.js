@@ -10,6 +10,7 @@ import { duration, number, percent } from "./format.js";
 import { isReachable, travel } from "./history.js";
 import { KEY_HELP } from "./keys.js";
 import { badge, iconButton, messageLink, meter, sampledTag, sentence, table } from "./parts.js";
+import { saveButton } from "./save.js";
 import { statusTone } from "./severity.js";
 import { clock, state, update } from "./state.js";
 
@@ -20,9 +21,9 @@ const CONTROLS = {
   kill: ["Kill", "It ends at once, with its children, and loses the message in hand. A supervisor may start it again."],
 };
 
-/** Matches a frame of the standard library or of the runtime. */
+/** Matches a frame of the standard library, tokio or zctor by its function, and of any dependency by its file. */
 const LIBRARY_FRAME =
-  /^ *\d+: <?(std|core|alloc|__rustc|zctor_(executor|extend|runtime|supervision))::|at \/rustc\/|zctor-(executor|extend|runtime|supervision)|layers\/(executor|extend|supervision)\/src|async[-_]task/;
+  /^ *\d+: (<|&|mut |dyn )*(std|core|alloc|__rustc|tokio|async_task|zctor(_\w+)?)::|at .*([\\/]rustc[\\/]|[\\/]registry[\\/]src[\\/]|zctor-runtime|layers[\\/](executor|extend|supervision)[\\/]src)/;
 
 const close = () => update({ dialog: null });
 
@@ -197,6 +198,7 @@ function eventBody({ n, actor, text, location, has_backtrace, frame }) {
       {},
       isReachable(frame) && h("button.button", { onclick: goThere }, "Go to this moment"),
       actor && h("button.button", { onclick: () => select(actor) }, "Inspect the actor"),
+      saveButton(),
     ),
   ];
 }

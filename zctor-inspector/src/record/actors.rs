@@ -1,9 +1,10 @@
 //! The rows of all actors, updated in place from each snapshot.
 
+use std::collections::HashMap;
 use std::rc::Rc;
 
 use zctor::CircuitState;
-use zctor::observe::{self, ActorSnapshot, ActorState, WaitKind, WaitsFor};
+use zctor::observe::{self, ActorSnapshot, ActorState, WaitKind};
 use zctor::spawning::ActorLabel;
 
 use crate::model::actor::{
@@ -20,6 +21,7 @@ const ENDED_FRAMES: u64 = 5;
 const ENDED_ACTORS: usize = 100;
 /// The most waits of a row.
 const WAITS: usize = 32;
+const ON_STOP: &str = "on_stop";
 
 /// The frame that is being taken.
 #[derive(Clone, Copy)]
@@ -29,6 +31,8 @@ pub(super) struct Tick {
     /// The seconds since the frame before, and since the first one of the window.
     pub(super) step: f64,
     pub(super) window: f64,
+    /// The seconds since the first frame of all.
+    pub(super) recorded: f64,
     pub(super) clock: Clock,
 }
 
@@ -78,6 +82,7 @@ pub(super) fn update(
 ) -> Changes {
     let mut changes = Changes::default();
     let mut waits = Vec::new();
+    let stopping = stopping_children(&snapshot);
     let (known, mut cursor) = (rows.len(), 0);
     for mut actor in snapshot {
         let id = actor.label.id().get();
@@ -95,9 +100,11 @@ pub(super) fn update(
         note_standstill(row, &actor, tick.now);
         note_long_poll(row, &actor, declared, tick.now);
         count(row, &actor, tick, &mut changes);
-        note_conditions(row, !actor.waits_for.is_empty(), tick.now);
-        if !actor.waits_for.is_empty() {
-            waits.push((id, actor.waits_for));
+        let child = stopping.get(&id).filter(|_| actor.hook == Some(ON_STOP));
+        let is_waiting = !actor.waits_for.is_empty() || child.is_some();
+        note_conditions(row, is_waiting, tick.now);
+        if is_waiting {
+            waits.push((id, actor.waits_for, child));
         }
     }
     // An actor may be registered later than one with a higher id.
@@ -106,17 +113,27 @@ pub(super) fn update(
     }
     retire(rows, tick);
     link_parents(rows);
-    for (id, waits) in waits {
+    for (id, waits, child) in waits {
         let waits = waits
             .iter()
-            .take(WAITS)
-            .map(|each| wait(rows, each))
-            .collect();
+            .map(|each| wait(rows, &each.actor, each.kind, each.message));
+        let exit = child.map(|child| wait(rows, child, WaitKind::End, ""));
+        let waits = waits.chain(exit).take(WAITS).collect();
         if let Some(index) = position(rows, id) {
             rows[index].waits_for = waits;
         }
     }
     changes
+}
+
+/// Returns a child that is stopping for each parent that has one. A parent stops its children as a
+/// part of `on_stop`, and the snapshot does not list that wait.
+fn stopping_children(snapshot: &[ActorSnapshot]) -> HashMap<u64, ActorLabel> {
+    let stops = |it: &&ActorSnapshot| it.state == ActorState::Stopping || it.hook == Some(ON_STOP);
+    let children = snapshot.iter().filter(stops);
+    children
+        .filter_map(|child| Some((child.parent?.get(), child.label.clone())))
+        .collect()
 }
 
 fn new_row(actor: &ActorSnapshot, tick: Tick) -> Actor {
@@ -225,14 +242,19 @@ fn note_long_poll(row: &mut Actor, actor: &ActorSnapshot, declared: &Declaration
     }
 }
 
+/// Returns the messages whose handler was called. The runtime's count includes the skipped asks.
+pub(super) fn handled(actor: &ActorSnapshot) -> u64 {
+    actor.stats.handled().saturating_sub(actor.stats.skipped())
+}
+
 /// Updates the counts, and the figures of the window.
 fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Changes) {
     let metrics = actor.metrics.as_ref();
     let counts = Counts {
-        handled: actor.stats.handled(),
+        handled: handled(actor),
         returned: actor.stats.returned(),
         mail: row.mail,
-        senders: actor.waiting_senders.into(),
+        freed_slots: actor.freed_slots,
         nanos: metrics.map_or(0, |metrics| metrics.handling_total.as_nanos() as u64),
         timed: metrics.map_or(0, |metrics| metrics.handling_count),
     };
@@ -276,9 +298,10 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
     track.growth = counts.mail.wrapping_sub(past.mail).cast_signed();
     track.refused = counts.returned.saturating_sub(past.returned);
     track.handled = counts.handled.saturating_sub(past.handled);
-    track.senders = counts.senders;
+    track.senders = actor.waiting_senders.into();
+    let freed_slots = f64::from(counts.freed_slots.wrapping_sub(past.freed_slots));
     // The message in hand counts too, or a slow handler would seem up to twice as slow.
-    track.slot_wait = counts.senders as f64 * tick.window / (track.handled + 1) as f64;
+    track.slot_wait = track.senders as f64 * tick.window / (freed_slots + 1.0);
     row.rate = rate(track.handled, tick.window);
     let mean = counts
         .nanos
@@ -355,12 +378,12 @@ fn link_parents(rows: &mut [Actor]) {
     }
 }
 
-fn wait(rows: &[Actor], wait: &WaitsFor) -> Wait {
+fn wait(rows: &[Actor], actor: &ActorLabel, kind: WaitKind, message: &'static str) -> Wait {
     Wait {
-        actor: reference(rows, &wait.actor),
-        message: wait.message,
-        protocol: wait.actor.protocol(),
-        kind: match wait.kind {
+        actor: reference(rows, actor),
+        message,
+        protocol: actor.protocol(),
+        kind: match kind {
             WaitKind::Answer => Awaited::Answer,
             WaitKind::Capacity => Awaited::Capacity,
             WaitKind::Start => Awaited::Start,

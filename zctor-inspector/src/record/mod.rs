@@ -9,6 +9,8 @@ mod actors;
 mod caller_tests;
 mod counts;
 mod events;
+#[cfg(test)]
+mod figure_tests;
 mod figures;
 mod graph;
 mod history;
@@ -37,6 +39,7 @@ use zctor::stopping::Crash;
 
 use self::actors::Tick;
 pub(crate) use self::actors::reference;
+pub(crate) use self::counts::declared_errors;
 use self::events::EventReader;
 use self::figures::Figures;
 pub(crate) use self::figures::timing;
@@ -68,6 +71,8 @@ pub(crate) struct Recorder {
     pub(crate) startup: Startup,
     encoded: OnceCell<Bytes>,
     taken_at: Instant,
+    /// The time of the first frame.
+    began: Option<f64>,
     /// The times of the frames of the window.
     times: VecDeque<f64>,
     figures: Figures,
@@ -100,6 +105,7 @@ impl Recorder {
             startup: Startup::default(),
             encoded: OnceCell::new(),
             taken_at: Instant::now(),
+            began: None,
             times: VecDeque::new(),
             figures: Figures::default(),
             losses: Losses::default(),
@@ -170,7 +176,7 @@ impl Recorder {
         for event in incidents::stopped_children(&self.actors, &self.kinds.kinds, tick) {
             self.events.add(event);
         }
-        let process = usage.map(|usage| self.usage.read(usage, tick.now));
+        let process = usage.map(|usage| self.usage.read(usage, tick));
 
         let facts = Facts {
             clock: tick.clock,
@@ -196,7 +202,7 @@ impl Recorder {
         let (mut frame, point) =
             self.figures
                 .read(metrics, &report, &self.actors, &unlisted, &changes, tick);
-        let mut point = Point {
+        let point = Point {
             crashes,
             problems: verdict.health.problem_count,
             severity: verdict.health.severity,
@@ -207,7 +213,7 @@ impl Recorder {
         frame.health = verdict.health;
         (frame.process, frame.panels) = (process, reports::panels(&report));
         frame.internal_protocols.clone_from(&report.internal);
-        self.kinds.describe(&mut frame, &mut point, tick);
+        self.kinds.describe(&mut frame, tick);
         frame.lists = lists::lists(&self.actors, &frame.protocols);
         frame.graph.groups = graph::groups(&self.actors, &unlisted, &frame.protocols);
         self.senders
@@ -255,6 +261,7 @@ impl Recorder {
             now,
             step,
             window,
+            recorded: now - *self.began.get_or_insert(now),
             clock: Clock {
                 now,
                 window: (seconds(settings.interval).max(step) * 5.0).max(10.0),
