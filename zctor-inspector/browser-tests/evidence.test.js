@@ -41,6 +41,7 @@ browserTest("crash of a killed program can be read and saved, even after the nex
   await sees(copy, "dialog pre", BACKTRACE);
   assert.equal(await copy.getByRole("button", { name: "Save" }).count(), 0);
   await Promise.all([page.waitForEvent("download"), press(page, "s")]);
+  await sees(page, "dialog .toast", "Saved as");
   await press(page, "Escape");
   await address(page, /^#tab=Tree&run=[\w-]+$/);
 

@@ -32,10 +32,9 @@ export function drawDialog() {
   const element = /** @type {HTMLDialogElement} */ (byId("dialog"));
   if (!state.dialog) return element.close();
   const [title, body] = content(state.dialog);
-  patch(
-    element,
-    h("div", {}, h("header", {}, h("h2", { id: "dialog-title" }, title), iconButton("close", "Close", close)), body),
-  );
+  const header = h("header", {}, h("h2", { id: "dialog-title" }, title), iconButton("close", "Close", close));
+  // The page's own toast is behind the dialog.
+  patch(element, h("div", {}, header, body, h("div.toast", { role: "status" }, state.toast)));
   element.className = `of-${state.dialog.kind}`;
   element.oncancel = close;
   element.onpointerdown = (event) => void (event.target === element && close());
@@ -129,7 +128,7 @@ function failures(frame) {
     failureCounts(frame.totals).map(({ label, meaning, count }) => line(label, meaning, count)),
     line(
       "skipped",
-      "Of these requests, the ones whose handler never ran, usually because they had timed out.",
+      "The asks whose handler never ran, usually because they had timed out.",
       skipped,
     ),
   ];

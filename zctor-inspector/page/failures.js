@@ -18,7 +18,7 @@ export const ERRORS_HELP = "The handler returned an error, or crashed";
 /** The column of the requests that fail now. */
 export const FAILING_COLUMN = {
   head: "Failing",
-  help: "The share of the message that fails most often now, and all failures a second",
+  help: "The share of the worst message now, and all failures a second",
   cell: failing,
   value: (/** @type {Failing} */ counted) => counted.failure_share,
 };
@@ -72,7 +72,8 @@ export function messageKinds(frame) {
  * @param {Frame} frame
  */
 export function failingMessages(frame) {
+  const harm = (/** @type {Failing} */ each) => (each.failure_rate ?? 0) * (each.failure_share ?? 0);
   return messageKinds(frame)
     .filter((each) => each.failure_rate)
-    .sort((a, b) => (b.failure_rate ?? 0) - (a.failure_rate ?? 0));
+    .sort((a, b) => harm(b) - harm(a));
 }

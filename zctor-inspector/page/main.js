@@ -53,7 +53,7 @@ function drawPage() {
     nodes(),
     state.connection === "token" && tokenForm(),
     body(),
-    h("div.toast", { role: "status" }, state.toast),
+    h("div.toast", { role: "status" }, !state.dialog && state.toast),
   ]);
 }
 

@@ -28,7 +28,7 @@ pub(super) fn slow_mailbox(
         return None;
     }
     let detail = format!(
-        "its callers wait at least {}; {}",
+        "a new caller waits about {}; {}",
         span(wait),
         waiting(actor)
     );

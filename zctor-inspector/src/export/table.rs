@@ -11,7 +11,6 @@ use super::family::Value::{Count, Time, Times};
 use super::family::{Family, Labels, Series, Value};
 use super::reading::{Live, Reading, mail};
 use crate::model::text::UNKNOWN;
-use crate::record::declared_errors;
 use crate::record::process::Usage;
 
 /// The metrics whose number of series does not depend on the number of actors.
@@ -107,7 +106,7 @@ pub(super) const GENERAL: &[Family] = &[
     Family::new(
         Counter,
         "zctor_requests_failed_total",
-        "Requests that failed, as their callers saw it. The kind error is the declared error.",
+        "Requests that failed. The kind error is the declared error.",
         failed_requests,
     ),
     Family::new(
@@ -268,7 +267,7 @@ fn failed_requests(reading: &Reading) -> Series {
             series.push((labels, Count(count)));
         };
         for message in &protocol.messages {
-            add(message.name, "error", declared_errors(message));
+            add(message.name, "error", message.errors);
         }
         for &kind in &FailureKind::ALL[..] {
             let mut rest = protocol.failures.of(kind);

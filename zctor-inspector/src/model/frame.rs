@@ -82,7 +82,7 @@ pub(crate) struct Failed {
     pub(crate) errors: u64,
     /// The failures and the declared errors, a second.
     pub(crate) failure_rate: Option<f64>,
-    /// The share of the variant that fails most often.
+    /// The share of the worst variant: see `take_worst_share`.
     pub(crate) failure_share: Option<f64>,
     pub(crate) skipped: u64,
 }

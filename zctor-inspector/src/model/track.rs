@@ -17,7 +17,9 @@ pub(crate) struct Track {
     pub(crate) seen_in: u64,
     /// The change of its mail within the window.
     pub(crate) growth: i64,
-    /// The last time that it had handled a message, or had no work.
+    /// The messages that it has handled or skipped.
+    pub(crate) taken: u64,
+    /// The last time that it had taken a message, or had no work.
     pub(crate) progress_at: f64,
     /// The last time that it waited for another actor.
     pub(crate) waited_at: f64,

@@ -126,8 +126,8 @@ pub(super) fn update(
     changes
 }
 
-/// Returns a child that is stopping for each parent that has one. A parent stops its children as a
-/// part of `on_stop`, and the snapshot does not list that wait.
+/// Returns a child that is stopping for each parent that has one. A parent is still shown in `on_stop`
+/// while it stops its children, and the snapshot does not list that wait.
 fn stopping_children(snapshot: &[ActorSnapshot]) -> HashMap<u64, ActorLabel> {
     let stops = |it: &&ActorSnapshot| it.state == ActorState::Stopping || it.hook == Some(ON_STOP);
     let children = snapshot.iter().filter(stops);
@@ -243,7 +243,7 @@ fn note_long_poll(row: &mut Actor, actor: &ActorSnapshot, declared: &Declaration
 }
 
 /// Returns the messages whose handler was called. The runtime's count includes the skipped asks.
-pub(super) fn handled(actor: &ActorSnapshot) -> u64 {
+fn handled(actor: &ActorSnapshot) -> u64 {
     actor.stats.handled().saturating_sub(actor.stats.skipped())
 }
 
@@ -289,7 +289,7 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
             track.exited_at = Some(tick.now);
         }
     }
-    if counts.handled != row.handled {
+    if std::mem::replace(&mut track.taken, actor.stats.handled()) != track.taken {
         track.progress_at = tick.now;
         changes.has_progress |= !row.dedicated && !is_old_key;
     }

@@ -11,16 +11,6 @@ pub(super) fn handled(message: &MessageMetrics) -> u64 {
     message.handled.saturating_sub(message.skipped)
 }
 
-/// Returns the answers of a variant that were its declared error.
-pub(crate) fn declared_errors(message: &MessageMetrics) -> u64 {
-    // Each replica counts the errors of its whole group, but handles none of its messages.
-    if message.handled > 0 {
-        message.errors
-    } else {
-        0
-    }
-}
-
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RequestCounts {
     /// The requests that have reached a handler or a route.
@@ -95,7 +85,7 @@ impl RequestCounts {
             answers,
             failures,
             after_exit,
-            errors: sum(declared_errors),
+            errors: sum(|it| it.errors),
             skipped: sum(|it| it.skipped),
         }
     }

@@ -9,6 +9,7 @@ use zctor::sim::Sim;
 use super::Recorder;
 use super::process::Usage;
 use crate::model::frame::{Frame, Message, Protocol};
+use crate::model::health::Check;
 use crate::prometheus_text;
 use crate::settings::Settings;
 
@@ -32,6 +33,12 @@ enum Desk {
 #[actor]
 enum Visitor {
     Leave,
+}
+
+#[actor(timeout = "1s")]
+enum Queue {
+    #[reply(())]
+    Pop,
 }
 
 #[supervisor]
@@ -90,6 +97,15 @@ impl DeskActor for Staff {
 #[handlers]
 impl VisitorActor for Staff {
     fn leave(&mut self) {}
+}
+
+#[handlers]
+impl QueueActor for Staff {
+    fn ready(&self, _: QueueKind) -> bool {
+        false
+    }
+
+    fn pop(&mut self) {}
 }
 
 struct Watched {
@@ -187,6 +203,38 @@ fn other_messages_do_not_dilute_the_share_of_failures() {
 }
 
 #[test]
+fn ordinary_errors_of_a_busy_message_do_not_hide_an_outage() {
+    let mut office = Watched::start();
+    let (desk, gone) = (
+        office.desk(false),
+        Visitor::spawn(office.sim.system(), Staff::default()),
+    );
+    gone.stop();
+    let frame = office.run(10, |system, step| {
+        (0..10).for_each(|number| serve(system, &desk, 0, number == 0));
+        if step < 5 {
+            gone.leave().unwrap_err();
+        }
+    });
+    assert_eq!(failing(frame), [(15.0, 1.0), (10.0, 0.1), (10.0, 0.1)]);
+}
+
+#[test]
+fn actor_that_only_skips_expired_asks_is_not_stalled() {
+    let mut office = Watched::start();
+    let queue = Queue::spawn(office.sim.system(), Staff::default());
+    let frame = office.run(30, |system, _| {
+        let queue = queue.clone();
+        system.spawn(async move { _ = queue.pop().await });
+    });
+    let problems = &frame.health.problems;
+    assert!(
+        problems.iter().all(|it| it.check != Check::OldMail),
+        "{problems:?}"
+    );
+}
+
+#[test]
 fn declared_errors_are_failed_requests_at_any_share_and_in_prometheus() {
     for tenths in [1, 7, 10] {
         let mut office = Watched::start();
@@ -221,7 +269,7 @@ fn messages_that_free_no_slot_do_not_shorten_the_wait_of_senders() {
         detail.split_once(';').unwrap().0.to_owned()
     });
     // 220 senders are left, for two slots a second.
-    assert_eq!(details, ["its callers wait at least 100 s"; 2]);
+    assert_eq!(details, ["a new caller waits about 100 s"; 2]);
 }
 
 #[test]

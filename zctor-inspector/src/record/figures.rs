@@ -293,16 +293,17 @@ fn failed_requests(now: RequestCounts, earlier: RequestCounts, window: f64) -> F
     }
 }
 
-/// Gives a sum of variants the share of the one that fails most often. A share of all their messages
-/// would be diluted by ticks, stream items and the further asks that a request causes.
+/// Gives a sum of variants the share of the worst one. A share of all their messages would be diluted
+/// by ticks, stream items and the further asks that a request causes.
+///
+/// The worst has the greatest product of rate and share. By the rate alone, the ordinary errors of a
+/// busy variant would hide an outage, and by the share alone, a single request would.
 fn take_worst_share<'a>(sum: &mut Failed, variants: impl IntoIterator<Item = &'a Message>) {
-    let rate = |failed: &Failed| failed.failure_rate.unwrap_or(0.0);
-    let failing = variants
-        .into_iter()
-        .map(|it| &it.requests)
-        .filter(|it| rate(it) > 0.0);
+    let harm = |it: &Failed| it.failure_rate.unwrap_or(0.0) * it.failure_share.unwrap_or(0.0);
+    let requests = variants.into_iter().map(|it| &it.requests);
+    let failing = requests.filter(|it| it.failure_rate > Some(0.0));
     // The sum keeps its own share if only values without a variant fail.
-    if let Some(worst) = failing.min_by(|a, b| rate(b).total_cmp(&rate(a))) {
+    if let Some(worst) = failing.min_by(|a, b| harm(b).total_cmp(&harm(a))) {
         sum.failure_share = worst.failure_share;
     }
 }

@@ -151,7 +151,7 @@ impl KeyReader {
             let worked_in = if has_work(actor) { n } else { worked_in };
             let row = find(rows, id);
             let in_hand = actor.metrics.as_ref().and_then(|it| it.in_hand.as_ref());
-            let stalled = row.filter(|row| row.handled == super::actors::handled(actor));
+            let stalled = row.filter(|row| row.track.taken == actor.stats.handled());
             let since = (in_hand.map_or(now, |in_hand| seconds(in_hand.since)))
                 .min(stalled.map_or(now, |row| row.track.progress_at));
             let trouble = row.and_then(|row| row.trouble);

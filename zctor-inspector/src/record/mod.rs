@@ -39,7 +39,6 @@ use zctor::stopping::Crash;
 
 use self::actors::Tick;
 pub(crate) use self::actors::reference;
-pub(crate) use self::counts::declared_errors;
 use self::events::EventReader;
 use self::figures::Figures;
 pub(crate) use self::figures::timing;

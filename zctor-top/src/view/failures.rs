@@ -22,11 +22,12 @@ pub fn ranked(frame: &Frame) -> Vec<(f64, &Protocol, &Message)> {
             }
         }
     }
-    failing.sort_by(|(a, ..), (b, ..)| b.total_cmp(a));
+    let harm = |(rate, _, it): &(f64, _, &Message)| rate * it.failing.failure_share.unwrap_or(0.0);
+    failing.sort_by(|a, b| harm(b).total_cmp(&harm(a)));
     failing
 }
 
-/// Returns all failures a second, with the share of the variant that fails most often.
+/// Returns all failures a second, with the share of the worst variant.
 pub fn total(frame: &Frame) -> Option<String> {
     let mut text = format!("{} failed/s", rate(frame.totals.failing.failure_rate?));
     let mut failing = ranked(frame).into_iter();
