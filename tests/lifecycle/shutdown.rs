@@ -100,7 +100,7 @@ fn shutdown_kills_and_names_an_actor_that_never_stops() {
         assert_eq!(error.stuck(), []);
         assert_eq!(
             error.to_string(),
-            "the system `inn` did not shut down within 50ms; killed: Guest#1 \"dozer\" (last in the handler of `Stay`)"
+            "the system `inn` did not shut down within 50ms; killed: Guest#1 \"dozer\" (in the handler of `Stay`)"
         );
         assert!(matches!(
             guest.stopped().wait().unwrap(),

@@ -142,7 +142,8 @@ fn error_for_a_killed_backlog_recommends_idle() {
             let error = scene.failed_shutdown().await;
             assert_eq!(error.killed(), [stage.label()]);
             assert_eq!(scene.elapsed(), LIMIT);
-            let hint = "still queued: 20; unless a handler hangs, await `system.idle()` first";
+            let hint =
+                "with 20 queued); to let queued messages finish, await `system.idle()` first";
             assert_eq!(error.to_string().contains(hint), backlog > 0, "{error}");
             assert_eq!(error.to_string().contains("idle"), backlog > 0, "{error}");
         });

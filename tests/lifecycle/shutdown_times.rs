@@ -83,7 +83,7 @@ fn hung_children_cost_no_healthy_sibling_its_on_stop_or_its_flush() {
             let store = tree.base().recipient(Store::Note);
             let (inner, script) = (scene.clone(), scene.script("cache"));
             let script = script.stopping(move || {
-                let (save, flush) = (inner.work(900 * MS, "saved"), pass(&store, "flush"));
+                let (save, flush) = (inner.work(400 * MS, "saved"), pass(&store, "flush"));
                 step(save.then(|_| flush))
             });
             let cache = Cache::child_with(move || script.clone());
@@ -97,20 +97,17 @@ fn hung_children_cost_no_healthy_sibling_its_on_stop_or_its_flush() {
                 labels.push(child.label());
             }
             let late = async {
-                scene.system.sleep(9_500 * MS).await;
+                scene.system.sleep(9_200 * MS).await;
                 scene.failed_shutdown().await
             };
             let (error, ..) = join3(scene.failed_shutdown(), scene.failed_shutdown(), late).await;
             let expected = ["stop cache", "saved", "flush", "stop store"];
             assert_eq!(scene.lines(), expected);
-            assert_eq!(scene.elapsed(), 9_900 * MS);
+            assert_eq!(scene.elapsed(), 9_400 * MS);
             assert_eq!(error.killed().len(), hung, "{error}");
-            assert_says(
-                &error,
-                "killed as hung, so that other children could stop: ",
-            );
+            assert_says(&error, "could stop within the `shutdown_limit` of 10s: ");
             for label in labels {
-                assert_says(&error, &format!("{label} (last in the handler of `Run`)"));
+                assert_says(&error, &format!("{label} (in the handler of `Run`)"));
             }
         });
     }
@@ -147,6 +144,30 @@ fn hung_branch_costs_no_other_branch_its_order() {
 }
 
 #[test]
+fn hung_child_of_a_waiting_branch_is_not_restarted() {
+    simulate(async |scene| {
+        let root = scene.tree(Some(scene.script("store")), None).await;
+        let plan = Plan {
+            top: Some(scene.script("hung")),
+            ..Plan::default()
+        };
+        let branch = Tree::child(plan).restart(Restart::Temporary);
+        let branch = root.start_child("branch", branch).await.unwrap();
+        for _ in 0..3 {
+            branch.top().run(hang()).unwrap();
+        }
+        for name in ["first", "second"] {
+            let child = Cache::child(scene.script("hung")).restart(Restart::Temporary);
+            let child = root.start_child(name, child).await.unwrap();
+            child.run(hang()).unwrap();
+        }
+        let error = scene.failed_shutdown().await;
+        assert_eq!(scene.lines(), ["stop store"]);
+        assert_eq!((error.killed().len(), scene.elapsed()), (3, 9 * SECOND));
+    });
+}
+
+#[test]
 fn child_that_only_waits_for_a_future_or_for_its_turn_is_not_considered_hung() {
     simulate(async |scene| {
         let plan = Plan {
@@ -169,25 +190,69 @@ fn child_that_only_waits_for_a_future_or_for_its_turn_is_not_considered_hung() {
 }
 
 #[test]
-fn last_child_and_child_with_progress_may_use_the_last_second() {
-    for is_last in [true, false] {
-        simulate(async move |scene| {
-            let drain = scene.work(4_900 * MS, "drained");
-            let inner = scene.clone();
-            let save = move || inner.work(if is_last { 4_800 * MS } else { NOW }, "saved");
-            let plan = Plan {
-                base: (!is_last).then(|| scene.script("store")),
-                top: Some(scene.script("top").stopping(save)),
-                server: Some(Task::child(|stop| stop.then(|()| drain))),
-            };
-            let tree = Tree::start(&scene.system, plan).await.unwrap();
-            for _ in (0..10).filter(|_| !is_last) {
-                tree.top().run(scene.work(970 * MS, "row")).unwrap();
+fn slow_children_leave_the_last_second_to_the_others_and_halve_it() {
+    for (slow, stop_of_store) in [(2, 9_000 * MS), (3, 9_600 * MS)] {
+        simulate_seeds(20, async move |scene| {
+            let tree = scene.tree(Some(scene.script("store")), None).await;
+            for number in 0..slow {
+                let child = Stage::child(scene.script("slow")).restart(Restart::Temporary);
+                let child = tree.start_child(format!("slow {number}"), child);
+                let child = child.await.unwrap();
+                for _ in 0..100 {
+                    child.run(scene.work(400 * MS, "row")).unwrap();
+                }
             }
-            scene.shut_down().await;
-            assert_eq!(scene.times("saved"), [9_700 * MS]);
+            let error = scene.failed_shutdown().await;
+            assert_eq!(scene.times("stop store"), [stop_of_store]);
+            assert_eq!(error.killed().len(), slow, "{error}");
         });
     }
+}
+
+#[test]
+fn last_child_may_use_the_last_second_even_if_another_tree_waits() {
+    simulate(async |scene| {
+        let other = scene.tree(Some(scene.script("other")), None).await;
+        for name in ["first", "second", "third"] {
+            let child = Cache::child(scene.script("slow").stopping(hang));
+            let child = child.restart(Restart::Temporary);
+            other.start_child(name, child).await.unwrap();
+        }
+        let drain = scene.work(4_900 * MS, "drained");
+        let inner = scene.clone();
+        let save = move || inner.work(4_800 * MS, "saved");
+        let plan = Plan {
+            base: None,
+            top: Some(scene.script("top").stopping(save)),
+            server: Some(Task::child(|stop| stop.then(|()| drain))),
+        };
+        let _tree = Tree::start(&scene.system, plan).await.unwrap();
+        scene.failed_shutdown().await;
+        assert_eq!(scene.times("saved"), [9_700 * MS]);
+        assert_eq!(scene.count("stop other"), 1);
+    });
+}
+
+#[test]
+fn waiting_child_that_has_begun_a_long_handler_late_is_not_considered_hung() {
+    simulate(async |scene| {
+        let tree = scene
+            .tree(Some(scene.script("store")), Some(scene.script("top")))
+            .await;
+        tree.top().run(scene.work(7 * SECOND, "first")).unwrap();
+        tree.top().run(scene.work(2_300 * MS, "second")).unwrap();
+        for name in ["first", "second"] {
+            let child = Cache::child(scene.script("hung")).restart(Restart::Temporary);
+            let child = tree.start_child(name, child).await.unwrap();
+            child.run(hang()).unwrap();
+        }
+        let later = async {
+            scene.system.sleep(7_500 * MS).await;
+            scene.failed_shutdown().await
+        };
+        join(scene.failed_shutdown(), later).await;
+        assert_eq!(scene.lines(), ["first", "second", "stop top", "stop store"]);
+    });
 }
 
 #[test]

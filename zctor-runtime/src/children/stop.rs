@@ -274,7 +274,7 @@ impl StopChildren {
                 });
                 let setting = stopping.entry.setting;
                 if setting.is_some() && child.system.is_shutting_down() {
-                    child.system.shutdown.add_overdue(&**child, setting);
+                    child.system.shutdown.add_overdue(child, setting);
                 }
             }
             stopping.kill(now.checked_add(self.grace));

@@ -326,10 +326,12 @@ pub(crate) fn write_overdue(
 ) -> fmt::Result {
     write!(f, " did not shut down within {limit:?}")?;
     write_list(f, "killed", killed)?;
-    write_list(f, "still blocking a thread", stuck)
+    write_list(f, STUCK, stuck)
 }
 
-fn write_list(
+pub(crate) const STUCK: &str = "still blocking a thread";
+
+pub(crate) fn write_list(
     f: &mut fmt::Formatter<'_>,
     title: &str,
     actors: &[impl fmt::Display],

@@ -389,7 +389,7 @@ impl Engine {
             && self.table.supervision().rules.strategy == Strategy::OneForOne;
         match input {
             Input::Exited { child, .. } | Input::Due { child, .. }
-                if self.orderly.get(&child).is_none() && self.is_stopping() =>
+                if self.orderly.get(&child).is_none() && self.stays_down(child) =>
             {
                 if let Input::Exited { last, .. } = input {
                     self.last = Some(last);
@@ -427,6 +427,12 @@ impl Engine {
             }
             Input::Command(command) => self.begin_command(command, supervisor),
         }
+    }
+
+    /// Returns true if a child that has exited is not restarted, because its supervisor or the shutdown has decided so.
+    fn stays_down(&self, child: Key) -> bool {
+        let is_final = || self.table.record(child, |it| it.actor.is_final()) == Some(true);
+        self.is_stopping() || self.table.system.is_closed() && is_final()
     }
 
     /// Returns true if the supervisor was told to stop, and no next state of it needs the children.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use crate::exit::{Crash, Place};
 use crate::id::ActorLabel;
-use crate::lifecycle::event::write_overdue;
+use crate::lifecycle::event::{STUCK, write_list, write_overdue};
 use crate::system::shutdown::losses::Losses;
 
 /// The time that a parent gives a child to stop, unless the program sets another.
@@ -15,8 +15,8 @@ pub(crate) const DEFAULT_STOP_LIMIT: Duration = Duration::from_secs(5);
 
 /// The error of a shutdown that has killed actors or lost work. The system has shut down nevertheless.
 ///
-/// Its message names the killed actors, each with the handler that it has begun last, and the first losses. Its
-/// `source()` is the error of the first crash or refusal among those losses.
+/// Its message names the first losses, and each killed actor with its running handler or hook and the length of its
+/// queue. Its `source()` is the error of the first crash or refusal among those losses.
 ///
 /// ```
 /// use std::time::Duration;
@@ -45,19 +45,25 @@ pub struct ShutdownError {
     pub(crate) system: Box<str>,
     pub(crate) limit: Duration,
     pub(crate) killed: Vec<ActorLabel>,
-    /// The handler or hook that each of `killed` has begun last.
-    pub(super) places: Vec<Option<Place>>,
+    /// One for each of `killed`.
+    pub(super) unfinished: Vec<Unfinished>,
     /// The setting that would have saved each of the last actors in `killed`, which their parents have killed.
-    /// None for a hung child that the shutdown has killed.
+    /// None for a child that the shutdown has killed because it held others up.
     pub(super) settings: Vec<Option<&'static str>>,
     pub(crate) stuck: Vec<ActorLabel>,
-    /// The messages that were queued for the killed actors.
-    pub(super) backlog: usize,
     pub(super) losses: Losses,
 }
 
+/// The work that a kill has cut off.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Unfinished {
+    /// None if the actor was idle, or only waited for other actors.
+    pub(super) place: Option<Place>,
+    pub(super) queued: usize,
+}
+
 impl ShutdownError {
-    /// Returns the actors that were killed: by the shutdown, when its timeout expired or because they hung ahead of
+    /// Returns the actors that were killed: by the shutdown, when its timeout expired or because they held up
     /// other children; or by a parent, because they had not stopped within the default of 5 s. A kill by `brutal` or
     /// by a timeout that you have set for the child is only reported.
     #[must_use]
@@ -76,15 +82,17 @@ impl ShutdownError {
 impl fmt::Display for ShutdownError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the system `{}`", self.system)?;
-        let with_place = |(actor, place): (&ActorLabel, &Option<Place>)| match place {
-            Some(place) => format!("{actor} (last {place})"),
-            None => actor.to_string(),
+        let describe = |(actor, work): (_, &Unfinished)| match (work.place, work.queued) {
+            (None, 0) => format!("{actor}"),
+            (None, queued) => format!("{actor} (with {queued} queued)"),
+            (Some(place), 0) => format!("{actor} ({place})"),
+            (Some(place), queued) => format!("{actor} ({place}, with {queued} queued)"),
         };
-        let killed = Vec::from_iter(self.killed.iter().zip(&self.places).map(with_place));
+        let killed = Vec::from_iter(self.killed.iter().zip(&self.unfinished).map(describe));
         let (late, overdue) = killed.split_at(killed.len() - self.settings.len());
         match late {
             [] => f.write_str(" did not shut down gracefully")?,
-            late => write_overdue(f, self.limit, late, &self.stuck)?,
+            late => write_overdue(f, self.limit, late, &[])?,
         }
         let mut settings = BinaryHeap::from(self.settings.clone()).into_sorted_vec();
         settings.dedup();
@@ -93,7 +101,10 @@ impl fmt::Display for ShutdownError {
                 Some(setting) => format!(
                     "; killed after the default timeout of {DEFAULT_STOP_LIMIT:?}, which {setting} raises:"
                 ),
-                None => "; killed as hung, so that other children could stop:".to_owned(),
+                None => format!(
+                    "; killed so that other children could stop within the `shutdown_limit` of {:?}:",
+                    self.limit
+                ),
             };
             for (child, _) in overdue
                 .iter()
@@ -107,12 +118,9 @@ impl fmt::Display for ShutdownError {
                 )?;
             }
         }
-        if self.backlog > 0 {
-            write!(
-                f,
-                "; messages that were still queued: {}; unless a handler hangs, await `system.idle()` first to let them finish",
-                self.backlog
-            )?;
+        write_list(f, STUCK, &self.stuck)?;
+        if self.unfinished.iter().any(|it| it.queued > 0) {
+            f.write_str("; to let queued messages finish, await `system.idle()` first, unless a handler hangs")?;
         }
         self.losses.fmt(f)
     }

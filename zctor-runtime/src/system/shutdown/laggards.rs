@@ -1,56 +1,102 @@
-//! Finds the hung children that would keep their healthy siblings from `on_stop`, and kills them.
+//! Kills the slow or hung children that would keep the rest of their tree from `on_stop`.
 //!
-//! A supervisor stops its children one after another, and one hung actor also hangs its callers. So their timeouts can
+//! A supervisor stops its children one after another, and one slow actor also slows its callers. So their timeouts can
 //! add up to more than the shutdown has. After the kills, the supervisors continue in their own order.
 
-use std::sync::Arc;
+use std::iter::{once, successors};
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use crate::exit::Place;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
+use crate::util::lock::lock;
+use crate::util::ordered_map::OrderedMap;
 
-/// The children that were in a handler or hook at one moment.
-pub(super) struct BusyChildren(Vec<(Arc<dyn AnyActor>, Progress)>);
+type Actor = Arc<dyn AnyActor>;
 
-/// The number of messages that an actor has begun, and its place.
-type Progress = (u64, Place);
+/// The children that may be holding others up, by number. All callers of a shutdown share them.
+#[derive(Default)]
+pub(super) struct Laggards(Mutex<OrderedMap<u64, Sighting>>);
 
-impl BusyChildren {
-    pub(super) fn of(system: &SystemInner) -> BusyChildren {
-        let actors = system.registry.of_users().into_iter();
-        let with_progress = |actor: Arc<dyn AnyActor>| progress(&*actor).map(|it| (actor, it));
-        BusyChildren(actors.filter_map(with_progress).collect())
-    }
+#[derive(Clone, Copy)]
+struct Sighting {
+    stage: Stage,
+    /// The time that the shutdown had left when the child was first seen at this stage.
+    left: Duration,
+}
 
-    /// Kills the children that are still in the same handler or hook, if another child waits for its turn.
-    pub(super) fn kill_hung(mut self, system: &SystemInner) {
-        self.0.retain(|(it, seen)| progress(&**it) == Some(*seen));
-        let waiting = system
-            .registry
-            .of_users()
-            .iter()
-            .filter(|it| waits(it))
-            .count();
-        if waiting > self.0.iter().filter(|(it, _)| waits(it)).count() {
-            for (child, _) in self.0 {
-                system.shutdown.add_overdue(&*child, None);
-                child.kill_all();
+#[derive(Clone, Copy, PartialEq)]
+enum Stage {
+    Stopping,
+    /// It waits for its turn, in a handler or hook. The number counts the messages that it has begun.
+    Busy(u64, Place),
+}
+
+/// Returns the last part of the timeout, which is kept for the children that wait.
+fn reserve(limit: Duration) -> Duration {
+    Duration::from_secs(1).min(limit / 10)
+}
+
+/// Returns the time that is left at each look.
+pub(super) fn looks(limit: Duration) -> impl Iterator<Item = Duration> {
+    once(limit / 3).chain((1..=20).rev().map(move |it| reserve(limit) / 10 * it))
+}
+
+impl Laggards {
+    /// Kills the children that are due, if a child of the same tree waits for its turn and is not due.
+    pub(super) fn look(&self, system: &SystemInner, left: Duration) {
+        let reserve = reserve(system.shutdown_limit);
+        let (mut due, mut trees_that_wait) = (Vec::new(), OrderedMap::new());
+        for actor in system.registry.of_users() {
+            if stage(&*actor).is_some_and(|it| self.note(&*actor, it, left).is_due(left, reserve)) {
+                due.push(actor);
+            } else if !actor.is_final() && actor.supervisor().is_some_and(|it| it.is_supervisor()) {
+                trees_that_wait.insert(root(&actor), ());
             }
         }
+        due.retain(|it| trees_that_wait.get(&root(it)).is_some());
+        for child in due {
+            system.shutdown.add_overdue(&child, None);
+            // As for a brutal child, so that no restart takes the next message and hangs again.
+            child.stop_as_child(false);
+            child.kill_as_child();
+        }
+    }
+
+    fn note(&self, actor: &dyn AnyActor, stage: Stage, left: Duration) -> Sighting {
+        let mut all = lock(&self.0);
+        let seen = all.get_or_insert_with(actor.id.get(), || Sighting { stage, left });
+        if seen.stage != stage {
+            *seen = Sighting { stage, left };
+        }
+        *seen
     }
 }
 
-/// Returns true for a child that its supervisor has not yet told to stop.
-fn waits(actor: &Arc<dyn AnyActor>) -> bool {
-    actor.supervisor().is_some() && !actor.is_final()
+impl Sighting {
+    /// A child that is stopping leaves the reserve, or half of what it has found. A child that waits for its turn is due
+    /// only if it has hung since the first look, because it has had no time to stop yet.
+    fn is_due(self, left: Duration, reserve: Duration) -> bool {
+        let is_suspect = self.stage == Stage::Stopping || self.left > reserve * 3;
+        is_suspect && !left.is_zero() && left <= reserve.min(self.left / 2)
+    }
 }
 
-/// Returns None for an actor that is no child, or that cannot be hung now.
-fn progress(actor: &dyn AnyActor) -> Option<Progress> {
-    // A `Task` runs until it is told to stop, and a supervisor or a pool only waits for its children.
-    let may_rest =
-        actor.place() == Place::Task && !actor.is_final() || actor.supervised().is_some();
-    let may_hang = !may_rest && actor.is_busy() && !actor.is_killed() && actor.parent().is_some();
-    may_hang.then(|| (actor.handled.load(Relaxed), actor.place()))
+/// Returns None for an actor that cannot hold others up now.
+fn stage(actor: &dyn AnyActor) -> Option<Stage> {
+    if actor.is_supervisor() || actor.is_killed() || actor.has_ended() || actor.parent().is_none() {
+        return None;
+    } else if actor.is_final() {
+        return Some(Stage::Stopping);
+    }
+    // A `Task` runs until it is told to stop, and a pool only waits for its workers.
+    let may_hang = actor.is_busy() && actor.place() != Place::Task && actor.supervised().is_none();
+    may_hang.then(|| Stage::Busy(actor.handled.load(Relaxed), actor.place()))
+}
+
+fn root(actor: &Actor) -> u64 {
+    let top = successors(actor.parent(), |it| it.parent()).last();
+    top.map_or(actor.id, |it| it.id).get()
 }

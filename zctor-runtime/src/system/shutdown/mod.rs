@@ -1,13 +1,13 @@
 //! The shutdown of a system.
 //!
 //! A task stops the users' actors (`turns.rs`), in the order that `order.rs` decides and by the times of
-//! `schedule.rs`. This file waits for that task, kills hung children (`hung_children.rs`) and then all actors that are
-//! late, lets the services finish phase by phase (`system/phases.rs`), and ends the threads. Meanwhile actors add what
-//! they lose to `state.rs`.
+//! `schedule.rs`. This file waits for that task, kills the children that hold others up (`laggards.rs`) and then all
+//! actors that are late, lets the services finish phase by phase (`system/phases.rs`), and ends the threads. Meanwhile
+//! actors add what they lose to `state.rs`.
 
 pub(crate) mod error;
-mod hung_children;
 pub(crate) mod implicit;
+mod laggards;
 pub(crate) mod losses;
 pub(crate) mod order;
 pub(crate) mod schedule;
@@ -35,7 +35,6 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
 use crate::system::phases::ShutdownPhase;
-use crate::system::shutdown::hung_children::BusyChildren;
 use crate::system::shutdown::losses::Loss;
 use crate::system::shutdown::schedule::Moment;
 use crate::tasks::background::spawn_detached;
@@ -208,14 +207,13 @@ async fn stop_actors(system: &SystemInner) -> bool {
     ready_before(closed, schedule.end_of_order()).await;
     turns::close(system);
     let limit = system.shutdown_limit;
-    if actors_end_before(system, schedule.after(limit / 3 * 2)).await {
-        return true;
-    }
-    let busy = BusyChildren::of(system);
-    if let Some(last_look) = schedule.last_look(limit)
-        && !actors_end_before(system, last_look).await
-    {
-        busy.kill_hung(system);
+    for left in laggards::looks(limit) {
+        if actors_end_before(system, schedule.after(limit.saturating_sub(left))).await {
+            return true;
+        }
+        // This future may have been polled late.
+        let left = limit.saturating_sub(schedule.elapsed());
+        system.shutdown.laggards.look(system, left);
     }
     actors_end_before(system, schedule.after(limit)).await
 }

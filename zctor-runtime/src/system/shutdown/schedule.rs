@@ -12,9 +12,6 @@ use crate::util::platform::Instant;
 /// The longest time for which a shutdown waits for quiet, whatever its limit.
 const QUIET: Duration = Duration::from_millis(2500);
 
-/// The time that remains to healthy children after the kill of hung ones, unless the limit is short.
-const RESERVE: Duration = Duration::from_secs(1);
-
 pub(super) struct Schedule {
     /// The clocks, each with its time at the start. A test may stop its clock, and a shutdown must still end.
     clocks: Vec<(Arc<dyn Executor>, Instant)>,
@@ -49,14 +46,11 @@ impl Schedule {
         self.after(self.time / 3 * 2)
     }
 
-    /// Returns the moment at which a child that has made no progress until then is considered hung. Returns None if too
-    /// little time is left to tell, as for a caller that has joined the shutdown late.
-    pub(super) fn last_look(&self, limit: Duration) -> Option<Moment> {
-        let is_late = |(clock, start): &(Arc<dyn Executor>, Instant)| {
-            clock.now().saturating_duration_since(*start) > limit / 5 * 4
-        };
-        let time = limit.saturating_sub(RESERVE.min(limit / 10));
-        (!self.clocks.iter().any(is_late)).then(|| self.after(time))
+    /// Returns the time since the start, by the clock that is furthest.
+    pub(super) fn elapsed(&self) -> Duration {
+        let clocks = self.clocks.iter();
+        let on_each = clocks.map(|(it, start)| it.now().saturating_duration_since(*start));
+        on_each.max().unwrap_or_default()
     }
 
     pub(super) fn after(&self, time: Duration) -> Moment {

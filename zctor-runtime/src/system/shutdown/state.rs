@@ -2,13 +2,13 @@
 
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU8};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
-use crate::exit::Place;
 use crate::id::ActorLabel;
 use crate::system::registry::AnyActor;
-use crate::system::shutdown::error::{DEFAULT_STOP_LIMIT, ShutdownError};
+use crate::system::shutdown::error::{DEFAULT_STOP_LIMIT, ShutdownError, Unfinished};
+use crate::system::shutdown::laggards::Laggards;
 use crate::system::shutdown::losses::{Loss, Losses};
 use crate::system::shutdown::schedule::{Moment, Schedule};
 use crate::util::lock::lock;
@@ -36,6 +36,7 @@ pub(crate) struct ShutdownState {
     begun: OnceLock<Begun>,
     /// The part of the limit that was left when the services learned of the shutdown.
     time_of_services: OnceLock<Duration>,
+    pub(super) laggards: Laggards,
     outcome: Mutex<Outcome>,
     /// Its failure was written to the log.
     pub(crate) is_reported: AtomicBool,
@@ -52,13 +53,20 @@ pub(super) struct Begun {
 #[derive(Default)]
 struct Outcome {
     /// The actors that did not stop within the limit, by number.
-    killed: OrderedMap<u64, (Arc<dyn AnyActor>, Option<Place>)>,
-    /// The children that were killed earlier: see `ShutdownError::settings`.
-    overdue: Vec<(ActorLabel, Option<Place>, Option<&'static str>)>,
-    /// The messages that were queued for both when they were killed.
-    backlog: usize,
+    killed: OrderedMap<u64, (Arc<dyn AnyActor>, Unfinished)>,
+    /// The children that were killed earlier, by number.
+    overdue: OrderedMap<u64, Overdue>,
     losses: Losses,
     result: Option<Result<(), ShutdownError>>,
+}
+
+struct Overdue {
+    /// Weak, because the end of a simulation sets no result, which would release it.
+    actor: Weak<dyn AnyActor>,
+    label: ActorLabel,
+    unfinished: Unfinished,
+    /// See `ShutdownError::settings`.
+    setting: Option<&'static str>,
 }
 
 impl ShutdownState {
@@ -119,19 +127,26 @@ impl ShutdownState {
         }
     }
 
-    pub(crate) fn add_overdue(&self, child: &dyn AnyActor, setting: Option<&'static str>) {
-        let (label, place) = (child.core().label(), last_place(child));
+    /// Notes the kill of a child before the limit. Only an actor's first kill is noted, here or in `add_killed`.
+    pub(crate) fn add_overdue(&self, child: &Arc<dyn AnyActor>, setting: Option<&'static str>) {
+        let overdue = Overdue {
+            actor: Arc::downgrade(child),
+            label: child.core().label(),
+            unfinished: unfinished(&**child),
+            setting,
+        };
         let mut outcome = lock(&self.outcome);
-        outcome.overdue.push((label, place, setting));
-        outcome.backlog += child.queued();
+        if !outcome.has(child.id.get()) {
+            outcome.overdue.insert(child.id.get(), overdue);
+        }
     }
 
     pub(super) fn add_killed(&self, actors: &[Arc<dyn AnyActor>]) {
         for actor in actors {
-            let killed = (Arc::clone(actor), last_place(&**actor));
+            let killed = (Arc::clone(actor), unfinished(&**actor));
             let mut outcome = lock(&self.outcome);
-            if outcome.killed.insert(actor.id.get(), killed).is_none() {
-                outcome.backlog += actor.queued();
+            if !outcome.has(actor.id.get()) {
+                outcome.killed.insert(actor.id.get(), killed);
             }
         }
     }
@@ -148,46 +163,58 @@ impl ShutdownState {
             return (result.clone(), false);
         }
         let late = outcome.killed.take_all();
+        let overdue = outcome.overdue.take_all();
+        let alive = Vec::from_iter(overdue.iter().filter_map(|(_, it)| it.actor.upgrade()));
         let mut error = ShutdownError {
             system: system.into(),
-            limit: if late.is_empty() {
+            limit: if late.is_empty() && overdue.iter().all(|(_, it)| it.setting.is_some()) {
                 DEFAULT_STOP_LIMIT
             } else {
                 limit
             },
             killed: Vec::new(),
-            places: Vec::new(),
+            unfinished: Vec::new(),
             settings: Vec::new(),
             stuck: Vec::new(),
-            backlog: outcome.backlog,
             losses: std::mem::take(&mut outcome.losses),
         };
-        for (_, (actor, place)) in &late {
+        for (_, (actor, unfinished)) in &late {
             error.killed.push(actor.core().label());
-            error.places.push(*place);
+            error.unfinished.push(*unfinished);
+        }
+        for (_, child) in overdue {
+            error.killed.push(child.label);
+            error.unfinished.push(child.unfinished);
+            error.settings.push(child.setting);
+        }
+        for actor in late.iter().map(|(_, (actor, _))| actor).chain(&alive) {
             if actor.is_given_up() {
                 error.stuck.push(actor.core().label());
             }
-        }
-        for (child, place, setting) in std::mem::take(&mut outcome.overdue) {
-            error.killed.push(child);
-            error.places.push(place);
-            error.settings.push(setting);
         }
         let is_clean = error.killed.is_empty() && error.losses.is_empty();
         let result = if is_clean { Ok(()) } else { Err(error) };
         outcome.result = Some(result.clone());
         drop(outcome);
-        drop(late);
+        drop((late, alive));
         (result, true)
     }
 }
 
-/// Returns None for an actor that only waits for others: a supervisor, a pool, a relay, or a parent after its `on_stop`.
-fn last_place(actor: &dyn AnyActor) -> Option<Place> {
+impl Outcome {
+    fn has(&self, number: u64) -> bool {
+        self.killed.get(&number).is_some() || self.overdue.get(&number).is_some()
+    }
+}
+
+fn unfinished(actor: &dyn AnyActor) -> Unfinished {
+    // A supervisor, a pool, a relay, or a parent after its `on_stop`.
     let links = actor.links_if_any();
     let only_waits = actor.supervised().is_some()
         || actor.supervised_by().is_some_and(|it| it.is_relay())
         || links.is_some_and(|it| !lock(&it.children).stopping().is_empty());
-    (!only_waits).then(|| actor.place())
+    Unfinished {
+        place: (actor.is_busy() && !only_waits).then(|| actor.place()),
+        queued: actor.queued(),
+    }
 }
