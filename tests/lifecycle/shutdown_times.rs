@@ -234,6 +234,25 @@ fn last_child_may_use_the_last_second_even_if_another_tree_waits() {
 }
 
 #[test]
+fn brutal_child_that_waits_takes_no_time_from_a_slow_one() {
+    simulate(async |scene| {
+        let tree = scene.tree(None, None).await;
+        let brutal = Store::child(scene.script("brutal")).shutdown(Patience::Brutal);
+        let brutal = brutal.restart(Restart::Temporary);
+        tree.start_child("brutal", brutal).await.unwrap();
+        for name in ["first", "second"] {
+            let inner = scene.clone();
+            let save = move || inner.work(4_800 * MS, "saved");
+            let child = Cache::child(scene.script(name).stopping(save));
+            let child = child.restart(Restart::Temporary);
+            tree.start_child(name, child).await.unwrap();
+        }
+        scene.shut_down().await;
+        assert_eq!(scene.times("saved"), [4_800 * MS, 9_600 * MS]);
+    });
+}
+
+#[test]
 fn waiting_child_that_has_begun_a_long_handler_late_is_not_considered_hung() {
     simulate(async |scene| {
         let tree = scene

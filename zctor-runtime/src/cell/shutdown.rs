@@ -91,7 +91,7 @@ impl Core {
     }
 
     /// Returns true for a `brutal` child, and for all below it.
-    fn is_stopped_by_kill(&self) -> bool {
+    pub(crate) fn is_stopped_by_kill(&self) -> bool {
         let is_brutal = |child: &Core, parent: &Core| {
             let limit = match child.supervised_by() {
                 Some(link) => link.patience(),

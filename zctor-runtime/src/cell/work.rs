@@ -132,7 +132,7 @@ impl dyn AnyActor + '_ {
         link.is_some_and(|it| it.is_relay()) && self.place() == Place::State && self.queued() == 0
     }
 
-    /// Returns true if the actor has work, and could not begin a message or its stop now.
+    /// Returns true if the actor is in a handler or hook, or has just been woken.
     pub(crate) fn is_busy(&self) -> bool {
         self.doing.load(Acquire) == Doing::Work as u8 && self.has_work()
     }

@@ -50,14 +50,17 @@ impl Laggards {
         let reserve = reserve(system.shutdown_limit);
         let (mut due, mut trees_that_wait) = (Vec::new(), OrderedMap::new());
         for actor in system.registry.of_users() {
-            if stage(&*actor).is_some_and(|it| self.note(&*actor, it, left).is_due(left, reserve)) {
+            if self
+                .note(&*actor, left)
+                .is_some_and(|it| it.is_due(left, reserve))
+            {
                 due.push(actor);
-            } else if !actor.is_final() && actor.supervisor().is_some_and(|it| it.is_supervisor()) {
+            } else if waits_for_on_stop(&*actor) {
                 trees_that_wait.insert(root(&actor), ());
             }
         }
         due.retain(|it| trees_that_wait.get(&root(it)).is_some());
-        for child in due {
+        for child in due.into_iter().filter(|it| !it.has_ended()) {
             system.shutdown.add_overdue(&child, None);
             // As for a brutal child, so that no restart takes the next message and hangs again.
             child.stop_as_child(false);
@@ -65,13 +68,17 @@ impl Laggards {
         }
     }
 
-    fn note(&self, actor: &dyn AnyActor, stage: Stage, left: Duration) -> Sighting {
+    fn note(&self, actor: &dyn AnyActor, left: Duration) -> Option<Sighting> {
+        let stage = stage(actor);
         let mut all = lock(&self.0);
-        let seen = all.get_or_insert_with(actor.id.get(), || Sighting { stage, left });
-        if seen.stage != stage {
-            *seen = Sighting { stage, left };
-        }
-        *seen
+        let earlier = all.remove(&actor.id.get());
+        let earlier = earlier.filter(|it| Some(it.stage) == stage);
+        let seen = earlier.unwrap_or(Sighting {
+            stage: stage?,
+            left,
+        });
+        all.insert(actor.id.get(), seen);
+        Some(seen)
     }
 }
 
@@ -80,7 +87,7 @@ impl Sighting {
     /// only if it has hung since the first look, because it has had no time to stop yet.
     fn is_due(self, left: Duration, reserve: Duration) -> bool {
         let is_suspect = self.stage == Stage::Stopping || self.left > reserve * 3;
-        is_suspect && !left.is_zero() && left <= reserve.min(self.left / 2)
+        is_suspect && left <= reserve.min(self.left / 2)
     }
 }
 
@@ -94,6 +101,14 @@ fn stage(actor: &dyn AnyActor) -> Option<Stage> {
     // A `Task` runs until it is told to stop, and a pool only waits for its workers.
     let may_hang = actor.is_busy() && actor.place() != Place::Task && actor.supervised().is_none();
     may_hang.then(|| Stage::Busy(actor.handled.load(Relaxed), actor.place()))
+}
+
+/// Returns true for a running child that its supervisor will tell to stop gracefully.
+fn waits_for_on_stop(actor: &dyn AnyActor) -> bool {
+    let is_running = !actor.is_final() && !actor.is_settled() && !actor.is_killed();
+    is_running
+        && actor.supervisor().is_some_and(|it| it.is_supervisor())
+        && !actor.is_stopped_by_kill()
 }
 
 fn root(actor: &Actor) -> u64 {

@@ -213,6 +213,9 @@ async fn stop_actors(system: &SystemInner) -> bool {
         }
         // This future may have been polled late.
         let left = limit.saturating_sub(schedule.elapsed());
+        if left.is_zero() {
+            break;
+        }
         system.shutdown.laggards.look(system, left);
     }
     actors_end_before(system, schedule.after(limit)).await
