@@ -456,7 +456,7 @@ impl System {
     /// | 2.5 s, or a quarter of the timeout if that is less | waits only for the actors that it has told to stop |
     /// | a third of the timeout | lets supervisors stop their children without waiting, as soon as another actor hangs: it finishes no message in a twelfth of the timeout, and is not in `on_stop` |
     /// | two thirds | tells all actors to stop, so that a hung actor costs no actor outside its tree an `on_stop`. Supervisors still keep their order |
-    /// | all but a second, or nine tenths if that is later | kills the children that hold up others of their tree: those that are stopping, and those that have been in one handler or hook since two thirds. A child that has begun to stop later gets half of the time that was left then |
+    /// | all but a second, or nine tenths if that is later | kills the children that delay others of their tree: those that are stopping, and those that have been in one handler or hook since two thirds. A child that has begun to stop later gets half of the time that was left then |
     /// | the timeout | kills the remaining actors |
     ///
     /// If the actors use the timeout up, the later phases get at most twice the

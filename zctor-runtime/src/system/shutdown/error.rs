@@ -48,7 +48,7 @@ pub struct ShutdownError {
     /// One for each of `killed`.
     pub(super) unfinished: Vec<Unfinished>,
     /// The setting that would have saved each of the last actors in `killed`, which their parents have killed.
-    /// None for a child that the shutdown has killed because it held others up.
+    /// None for a child that the shutdown has killed because it delayed others.
     pub(super) settings: Vec<Option<&'static str>>,
     pub(crate) stuck: Vec<ActorLabel>,
     pub(super) losses: Losses,
@@ -63,7 +63,7 @@ pub(super) struct Unfinished {
 }
 
 impl ShutdownError {
-    /// Returns the actors that were killed: by the shutdown, when its timeout expired or because they held up
+    /// Returns the actors that were killed: by the shutdown, when its timeout expired or because they delayed
     /// other children; or by a parent, because they had not stopped within the default of 5 s. A kill by `brutal` or
     /// by a timeout that you have set for the child is only reported.
     #[must_use]

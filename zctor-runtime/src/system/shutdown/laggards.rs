@@ -16,7 +16,7 @@ use crate::util::ordered_map::OrderedMap;
 
 type Actor = Arc<dyn AnyActor>;
 
-/// The children that may be holding others up, by number. All callers of a shutdown share them.
+/// The children that may be delaying others, by number. All callers of a shutdown share them.
 #[derive(Default)]
 pub(super) struct Laggards(Mutex<OrderedMap<u64, Sighting>>);
 
@@ -91,7 +91,7 @@ impl Sighting {
     }
 }
 
-/// Returns None for an actor that cannot hold others up now.
+/// Returns None for an actor that cannot delay others now.
 fn stage(actor: &dyn AnyActor) -> Option<Stage> {
     if actor.is_supervisor() || actor.is_killed() || actor.has_ended() || actor.parent().is_none() {
         return None;

@@ -1,7 +1,7 @@
 //! The shutdown of a system.
 //!
 //! A task stops the users' actors (`turns.rs`), in the order that `order.rs` decides and by the times of
-//! `schedule.rs`. This file waits for that task, kills the children that hold others up (`laggards.rs`) and then all
+//! `schedule.rs`. This file waits for that task, kills the children that delay others (`laggards.rs`) and then all
 //! actors that are late, lets the services finish phase by phase (`system/phases.rs`), and ends the threads. Meanwhile
 //! actors add what they lose to `state.rs`.
 
