@@ -126,11 +126,7 @@ function failures(frame) {
       : h("p", {}, `No request has failed in the last ${duration(frame.window)}.`),
     h("h3", {}, "Since the start"),
     failureCounts(frame.totals).map(({ label, meaning, count }) => line(label, meaning, count)),
-    line(
-      "skipped",
-      "The asks whose handler never ran, usually because they had timed out.",
-      skipped,
-    ),
+    line("skipped", "The asks whose handler never ran, usually because they had timed out.", skipped),
   ];
 }
 
