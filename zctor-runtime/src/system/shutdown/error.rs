@@ -97,26 +97,18 @@ impl fmt::Display for ShutdownError {
         let mut settings = BinaryHeap::from(self.settings.clone()).into_sorted_vec();
         settings.dedup();
         for setting in settings {
-            let mut separator = match setting {
+            let title = match setting {
                 Some(setting) => format!(
-                    "; killed after the default timeout of {DEFAULT_STOP_LIMIT:?}, which {setting} raises:"
+                    "killed after the default timeout of {DEFAULT_STOP_LIMIT:?}, which {setting} raises"
                 ),
                 None => format!(
-                    "; killed so that other children could stop within the `shutdown_limit` of {:?}:",
+                    "killed so that other children could stop within the `shutdown_limit` of {:?}",
                     self.limit
                 ),
             };
-            for (child, _) in overdue
-                .iter()
-                .zip(&self.settings)
-                .filter(|it| *it.1 == setting)
-            {
-                write!(
-                    f,
-                    "{} {child}",
-                    std::mem::replace(&mut separator, ",".into())
-                )?;
-            }
+            let children = overdue.iter().zip(&self.settings);
+            let children = children.filter(|it| *it.1 == setting).map(|it| it.0);
+            write_list(f, &title, &Vec::from_iter(children))?;
         }
         write_list(f, STUCK, &self.stuck)?;
         if self.unfinished.iter().any(|it| it.queued > 0) {
