@@ -48,16 +48,97 @@ fn time_for_quiet_is_shared_by_all_turns() {
 
 #[test]
 fn backlog_that_outlasts_the_wait_for_quiet_still_reaches_an_older_actor() {
+    for (rows, each) in [(6, SECOND), (44, 200 * MS), (4, 2_200 * MS)] {
+        simulate(async move |scene| {
+            let store = scene.store(scene.script("store")).recipient(Store::Note);
+            let stage = scene.stage(scene.script("stage"));
+            for _ in 0..rows {
+                stage.run(scene.work(each, "made")).unwrap();
+                stage.run(pass(&store, "row")).unwrap();
+            }
+            scene.shut_down().await;
+            assert_eq!(scene.count("row"), rows as usize);
+            assert_eq!(scene.elapsed(), rows * each);
+        });
+    }
+}
+
+#[test]
+fn backlog_that_outlasts_the_limit_leaves_the_last_second_to_older_actors() {
     simulate(async |scene| {
-        let store = scene.store(scene.script("store")).recipient(Store::Note);
+        let inner = scene.clone();
+        let save = move || inner.work(900 * MS, "saved");
+        scene.store(scene.script("store").stopping(save));
         let stage = scene.stage(scene.script("stage"));
-        for _ in 0..6 {
-            stage.run(scene.work(SECOND, "made")).unwrap();
-            stage.run(pass(&store, "row")).unwrap();
+        for _ in 0..100 {
+            stage.run(scene.work(400 * MS, "made")).unwrap();
+        }
+        let error = scene.failed_shutdown().await;
+        assert_eq!(scene.times("saved"), [9_900 * MS]);
+        assert_eq!(error.killed(), [stage.label()]);
+    });
+}
+
+#[test]
+fn slow_tree_still_reaches_an_older_actor_outside() {
+    simulate_seeds(20, async |scene| {
+        let store = scene.store(scene.script("store")).recipient(Store::Note);
+        let drain = scene.work(4_500 * MS, "drained");
+        let (inner, script) = (scene.clone(), scene.script("top"));
+        let script = script.stopping(move || {
+            let (save, flush) = (inner.work(4_200 * MS, "saved"), pass(&store, "flush"));
+            step(save.then(|_| flush))
+        });
+        let plan = Plan {
+            base: None,
+            top: Some(script),
+            server: Some(Task::child(|stop| stop.then(|()| drain))),
+        };
+        let _tree = Tree::start(&scene.system, plan).await.unwrap();
+        scene.shut_down().await;
+        let expected = ["drained", "stop top", "saved", "flush", "stop store"];
+        assert_eq!(scene.lines(), expected);
+        assert_eq!(scene.elapsed(), 8_700 * MS);
+    });
+}
+
+#[test]
+fn slow_pool_still_reaches_the_store_of_an_older_tree() {
+    simulate(async |scene| {
+        let tree = scene.tree(Some(scene.script("store")), None).await;
+        let (store, script) = (tree.base().recipient(Store::Note), scene.script("worker"));
+        let pool = Stage::pool(&scene.system, 1, move |_| script.clone());
+        for _ in 0..14 {
+            pool.next().run(scene.work(500 * MS, "made")).unwrap();
+            pool.next().run(pass(&store, "row")).unwrap();
         }
         scene.shut_down().await;
-        assert_eq!((scene.count("row"), scene.elapsed()), (6, 6 * SECOND));
+        assert_eq!((scene.count("row"), scene.elapsed()), (14, 7 * SECOND));
     });
+}
+
+#[test]
+fn sibling_of_hung_children_has_half_a_second_for_its_flush_to_an_actor_outside() {
+    for (saves, stop_of_store) in [(400 * MS, 9_400 * MS), (800 * MS, 9_500 * MS)] {
+        simulate_seeds(20, async move |scene| {
+            let store = scene.store(scene.script("store")).recipient(Store::Note);
+            let (inner, script) = (scene.clone(), scene.script("cache"));
+            let script = script.stopping(move || {
+                let (save, flush) = (inner.work(saves, "saved"), pass(&store, "flush"));
+                step(save.then(|_| flush))
+            });
+            let tree = scene.tree(Some(script), None).await;
+            for name in ["first", "second"] {
+                let child = Cache::child(scene.script("hung")).restart(Restart::Temporary);
+                let child = tree.start_child(name, child).await.unwrap();
+                child.run(hang()).unwrap();
+            }
+            let error = scene.failed_shutdown().await;
+            assert_eq!(scene.times("stop store"), [stop_of_store]);
+            assert_eq!(scene.count("flush"), usize::from(saves < 500 * MS));
+            assert_eq!(error.killed().len(), 2, "{error}");
+        });
+    }
 }
 
 #[test]
@@ -72,6 +153,99 @@ fn hung_actor_delays_trees_by_a_third_and_others_by_two_thirds_and_is_killed_at_
         assert_eq!(scene.times("stop cache"), [LIMIT / 3 * 2]);
         assert_eq!(scene.elapsed(), LIMIT);
         assert_eq!(error.killed(), [hung.label()]);
+    });
+}
+
+#[test]
+fn hang_counts_from_before_the_turn_of_its_actor() {
+    simulate(async |scene| {
+        scene.cache(scene.script("cache"));
+        scene.stage(scene.script("hung")).run(hang()).unwrap();
+        let store = scene.store(scene.script("store"));
+        for _ in 0..11 {
+            store.run(scene.work(500 * MS, "row")).unwrap();
+        }
+        scene.failed_shutdown().await;
+        assert_eq!(scene.times("stop cache"), [LIMIT / 3 * 2]);
+    });
+}
+
+#[test]
+fn hung_on_stop_lets_trees_stop_after_two_thirds_and_older_actors_after_them() {
+    simulate(async |scene| {
+        let store = scene.store(scene.script("store")).recipient(Store::Note);
+        let base = scene.script("base").flushing(store, "flush");
+        let _tree = scene.tree(Some(base), None).await;
+        scene.cache(scene.script("hung").stopping(hang));
+        scene.failed_shutdown().await;
+        assert_eq!(scene.times("flush"), [LIMIT / 3 * 2]);
+        assert_eq!(scene.times("stop store"), [7_500 * MS]);
+    });
+}
+
+#[test]
+fn backlog_of_long_messages_still_reaches_the_store_of_an_older_tree() {
+    simulate(async |scene| {
+        let tree = scene.tree(Some(scene.script("store")), None).await;
+        let store = tree.base().recipient(Store::Note);
+        let stage = scene.stage(scene.script("stage"));
+        for _ in 0..4 {
+            stage.run(scene.work(2_200 * MS, "made")).unwrap();
+            stage.run(pass(&store, "row")).unwrap();
+        }
+        scene.shut_down().await;
+        assert_eq!(scene.count("row"), 4);
+    });
+}
+
+#[test]
+fn store_that_gets_a_late_flush_may_write_it_in_a_future() {
+    simulate(async |scene| {
+        let store = scene.stage(scene.script("store"));
+        let cache = scene.cache(scene.script("cache"));
+        for _ in 0..15 {
+            cache.run(scene.work(500 * MS, "made")).unwrap();
+        }
+        let write = scene.work(800 * MS, "written");
+        let flush = async move { Ok(store.act(act(|ctx| _ = ctx.spawn(write.map(drop))))?) };
+        cache.run(step(flush)).unwrap();
+        scene.shut_down().await;
+        assert_eq!(scene.times("written"), [8_300 * MS]);
+    });
+}
+
+#[test]
+fn late_child_stops_waiting_for_an_endless_future_in_time_for_its_on_stop() {
+    simulate(async |scene| {
+        let inner = scene.clone();
+        let top = scene
+            .script("top")
+            .stopping(move || inner.work(400 * MS, "saved"));
+        let tree = scene.tree(Some(scene.script("base")), Some(top)).await;
+        let wait = act(|ctx| _ = ctx.spawn(std::future::pending::<()>()));
+        tree.top().act(wait).unwrap();
+        let cache = scene.cache(scene.script("cache"));
+        for _ in 0..16 {
+            cache.run(scene.work(490 * MS, "row")).unwrap();
+        }
+        let error = scene.failed_shutdown().await;
+        assert_eq!(scene.times("saved"), [8_900 * MS]);
+        assert_eq!((scene.count("stop base"), error.killed().len()), (1, 0));
+    });
+}
+
+#[test]
+fn kill_in_a_tree_that_still_waits_leaves_it_the_whole_last_second() {
+    simulate(async |scene| {
+        let (base, top) = (scene.script("base"), scene.script("hung"));
+        let tree = scene.tree(Some(base), Some(top)).await;
+        tree.top().run(hang()).unwrap();
+        let cache = scene.cache(scene.script("cache"));
+        for _ in 0..100 {
+            cache.run(scene.work(400 * MS, "row")).unwrap();
+        }
+        scene.failed_shutdown().await;
+        assert_eq!(scene.times("stop base"), [9 * SECOND]);
     });
 }
 
@@ -213,11 +387,9 @@ fn slow_children_leave_the_last_second_to_the_others_and_halve_it() {
 fn last_child_may_use_the_last_second_even_if_another_tree_waits() {
     simulate(async |scene| {
         let other = scene.tree(Some(scene.script("other")), None).await;
-        for name in ["first", "second", "third"] {
-            let child = Cache::child(scene.script("slow").stopping(hang));
-            let child = child.restart(Restart::Temporary);
-            other.start_child(name, child).await.unwrap();
-        }
+        let child = Cache::child(scene.script("slow").stopping(hang));
+        let child = child.restart(Restart::Temporary);
+        other.start_child("slow", child).await.unwrap();
         let drain = scene.work(4_900 * MS, "drained");
         let inner = scene.clone();
         let save = move || inner.work(4_800 * MS, "saved");
@@ -229,7 +401,7 @@ fn last_child_may_use_the_last_second_even_if_another_tree_waits() {
         let _tree = Tree::start(&scene.system, plan).await.unwrap();
         scene.failed_shutdown().await;
         assert_eq!(scene.times("saved"), [9_700 * MS]);
-        assert_eq!(scene.count("stop other"), 1);
+        assert_eq!(scene.times("stop other"), [9_600 * MS]);
     });
 }
 

@@ -229,6 +229,16 @@ fn is_failed_start(crash: &Crash) -> bool {
 }
 
 impl dyn AnyActor + '_ {
+    /// Returns the handler or hook that the actor is in, unless it only waits for other actors.
+    pub(crate) fn place_of_own_work(&self) -> Option<Place> {
+        // A supervisor, a pool, a relay, or a parent after its `on_stop`.
+        let links = self.links_if_any();
+        let only_waits = self.supervised().is_some()
+            || self.supervised_by().is_some_and(|it| it.is_relay())
+            || links.is_some_and(|it| !lock(&it.children).stopping().is_empty());
+        (self.is_busy() && !only_waits).then(|| self.place())
+    }
+
     pub fn is_closed_by_shutdown(&self) -> bool {
         self.has_flag(SHUTDOWN) && self.mailbox_state().is_closed()
     }

@@ -133,9 +133,11 @@ impl SystemInner {
         self.shutdown.time_of_services().is_some() || self.events.is_closed()
     }
 
-    /// Returns the time that the shutdown has, from the moment when the services learn of it.
+    /// Returns the time that the shutdown has, from the moment when the services learn of it, or else from now.
     pub fn time_to_shut_down(&self) -> Duration {
-        let left = self.shutdown.time_of_services();
+        let from_now =
+            || Some((self.shutdown.deadline()?).saturating_sub(self.events.since_start()));
+        let left = self.shutdown.time_of_services().or_else(from_now);
         left.unwrap_or(self.shutdown_limit)
     }
 

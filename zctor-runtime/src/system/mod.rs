@@ -454,9 +454,10 @@ impl System {
     /// | after | the shutdown |
     /// |---|---|
     /// | 2.5 s, or a quarter of the timeout if that is less | waits only for the actors that it has told to stop |
-    /// | a third of the timeout | lets supervisors stop their children without waiting, as soon as another actor hangs: it finishes no message in a twelfth of the timeout, and is not in `on_stop` |
-    /// | two thirds | tells all actors to stop, so that a hung actor costs no actor outside its tree an `on_stop`. Supervisors still keep their order |
-    /// | all but a second, or nine tenths if that is later | kills the children that delay others of their tree: those that are stopping, and those that have been in one handler or hook since two thirds. A child that has begun to stop later gets half of the time that was left then |
+    /// | a third of the timeout | lets supervisors stop their children without waiting, if it waits only for hung actors outside of trees. An actor *hangs* if it has been in one handler or hook for a quarter of the timeout. For an `on_stop` it waits until two thirds |
+    /// | two thirds | tells all actors to stop, if it waits only for hung actors and all trees have stopped |
+    /// | all but a second, or nine tenths if that is later | kills the children that delay others of their tree: those that are stopping, and those that have been in one handler or hook for several times as long. A child that has begun to stop later gets half of the time that was left then |
+    /// | all but a second, or two thirds if that is later | tells all actors to stop, so that a slow actor costs no actor outside its tree an `on_stop`. Supervisors still keep their order. If a stopping child has been killed by then, its siblings get half a second more |
     /// | the timeout | kills the remaining actors |
     ///
     /// If the actors use the timeout up, the later phases get at most twice the

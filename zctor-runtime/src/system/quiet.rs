@@ -97,11 +97,6 @@ impl Watch {
         Poll::Ready(())
     }
 
-    /// Returns the actor whose work has left [`poll_quiet`](Watch::poll_quiet) pending.
-    pub(crate) fn waits_for(&self) -> Option<&Actor> {
-        self.suspects.last()
-    }
-
     /// Removes suspects until one has work, which then reports the end of that work.
     fn has_busy_suspect(&mut self) -> bool {
         while let Some(actor) = self.suspects.pop().or_else(|| self.next_reported()) {

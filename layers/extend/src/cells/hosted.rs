@@ -142,7 +142,7 @@ impl Relayed for Hosted {
     }
 
     /// Begins the shutdown of the actor. Its mailbox stays open until the relay stops it, because the relay's last
-    /// messages may be on their way. A relay that does not answer gets a quarter of the shutdown's timeout.
+    /// messages may be on their way. A relay that does not answer gets a quarter of the shutdown's time.
     fn shut_down(&self, core: &Core) {
         core.set_flags(SHUTDOWN);
         if self.is_in_same_system() || self.is_leaving.swap(true, AcqRel) {

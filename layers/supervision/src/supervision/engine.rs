@@ -432,7 +432,7 @@ impl Engine {
     /// Returns true if a child that has exited is not restarted, because its supervisor or the shutdown has decided so.
     fn stays_down(&self, child: Key) -> bool {
         let is_final = || self.table.record(child, |it| it.actor.is_final()) == Some(true);
-        self.is_stopping() || self.table.system.is_closed() && is_final()
+        self.is_stopping() || self.table.system.is_shutting_down() && is_final()
     }
 
     /// Returns true if the supervisor was told to stop, and no next state of it needs the children.

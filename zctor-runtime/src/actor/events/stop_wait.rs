@@ -22,7 +22,7 @@ pub(crate) struct Wait {
     since: Duration,
     until: Duration,
     timer: Deadline,
-    /// The last third of a shutdown. It comes earlier at the drop of a system, and even if a test has stopped the clock.
+    /// The last second of a shutdown. It comes earlier at the drop of a system, and even if a test has stopped the clock.
     too_late: Moment,
 }
 
@@ -45,7 +45,7 @@ impl StopWait {
                     since,
                     until,
                     timer,
-                    too_late: actor.system.shutdown.end_of_order(),
+                    too_late: actor.system.shutdown.start_of_reserve(),
                 })
             }
         };

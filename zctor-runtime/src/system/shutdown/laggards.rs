@@ -3,8 +3,9 @@
 //! A supervisor stops its children one after another, and one slow actor also slows its callers. So their timeouts can
 //! add up to more than the shutdown has. After the kills, the supervisors continue in their own order.
 
-use std::iter::{once, successors};
-use std::sync::atomic::Ordering::Relaxed;
+use std::iter::successors;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -16,9 +17,13 @@ use crate::util::ordered_map::OrderedMap;
 
 type Actor = Arc<dyn AnyActor>;
 
-/// The children that may be delaying others, by number. All callers of a shutdown share them.
+/// All callers of a shutdown share one.
 #[derive(Default)]
-pub(super) struct Laggards(Mutex<OrderedMap<u64, Sighting>>);
+pub(super) struct Laggards {
+    /// The children that may be delaying others, by number.
+    sightings: Mutex<OrderedMap<u64, Sighting>>,
+    has_killed: AtomicBool,
+}
 
 #[derive(Clone, Copy)]
 struct Sighting {
@@ -39,20 +44,25 @@ fn reserve(limit: Duration) -> Duration {
     Duration::from_secs(1).min(limit / 10)
 }
 
-/// Returns the time that is left at each look.
+/// Returns the times of the looks around the start of the reserve.
 pub(super) fn looks(limit: Duration) -> impl Iterator<Item = Duration> {
-    once(limit / 3).chain((1..=20).rev().map(move |it| reserve(limit) / 10 * it))
+    (1..=20).map(move |it| limit - reserve(limit) / 10 * it)
 }
 
 impl Laggards {
     /// Kills the children that are due, if a child of the same tree waits for its turn and is not due.
-    pub(super) fn look(&self, system: &SystemInner, left: Duration) {
-        let reserve = reserve(system.shutdown_limit);
+    pub(super) fn look(&self, system: &SystemInner) {
+        let limit = system.shutdown_limit;
+        // The caller may have been polled late.
+        let left = limit.saturating_sub(system.shutdown.schedule().elapsed());
+        if left.is_zero() {
+            return;
+        }
         let (mut due, mut trees_that_wait) = (Vec::new(), OrderedMap::new());
         for actor in system.registry.of_users() {
             if self
                 .note(&*actor, left)
-                .is_some_and(|it| it.is_due(left, reserve))
+                .is_some_and(|it| it.is_due(left, reserve(limit)))
             {
                 due.push(actor);
             } else if waits_for_on_stop(&*actor) {
@@ -61,6 +71,7 @@ impl Laggards {
         }
         due.retain(|it| trees_that_wait.get(&root(it)).is_some());
         for child in due.into_iter().filter(|it| !it.has_ended()) {
+            self.has_killed.fetch_or(child.is_final(), SeqCst);
             system.shutdown.add_overdue(&child, None);
             // As for a brutal child, so that no restart takes the next message and hangs again.
             child.stop_as_child(false);
@@ -68,9 +79,14 @@ impl Laggards {
         }
     }
 
+    /// Returns true if it has killed a child that was stopping, so that the next child of that tree has its turn.
+    pub(super) fn has_killed(&self) -> bool {
+        self.has_killed.load(SeqCst)
+    }
+
     fn note(&self, actor: &dyn AnyActor, left: Duration) -> Option<Sighting> {
         let stage = stage(actor);
-        let mut all = lock(&self.0);
+        let mut all = lock(&self.sightings);
         let earlier = all.remove(&actor.id.get());
         let earlier = earlier.filter(|it| Some(it.stage) == stage);
         let seen = earlier.unwrap_or(Sighting {
@@ -84,7 +100,7 @@ impl Laggards {
 
 impl Sighting {
     /// A child that is stopping leaves the reserve, or half of what it has found. A child that waits for its turn is due
-    /// only if it has hung since the first look, because it has had no time to stop yet.
+    /// only after a long hang, because it has had no time to stop yet.
     fn is_due(self, left: Duration, reserve: Duration) -> bool {
         let is_suspect = self.stage == Stage::Stopping || self.left > reserve * 3;
         is_suspect && left <= reserve.min(self.left / 2)

@@ -1,11 +1,12 @@
 //! The shutdown of a system.
 //!
 //! A task stops the users' actors (`turns.rs`), in the order that `order.rs` decides and by the times of
-//! `schedule.rs`. This file waits for that task, kills the children that delay others (`laggards.rs`) and then all
-//! actors that are late, lets the services finish phase by phase (`system/phases.rs`), and ends the threads. Meanwhile
-//! actors add what they lose to `state.rs`.
+//! `schedule.rs`. This file waits for that task, lets others pass the actors that hang (`hangs.rs`), kills the children
+//! that delay others (`laggards.rs`) and then all actors that are late, lets the services finish phase by phase
+//! (`system/phases.rs`), and ends the threads. Meanwhile actors add what they lose to `state.rs`.
 
 pub(crate) mod error;
+mod hangs;
 pub(crate) mod implicit;
 mod laggards;
 pub(crate) mod losses;
@@ -20,6 +21,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Acquire;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use scopeguard::ScopeGuard;
 use zctor_executor::block_on::on_actor_thread;
@@ -202,23 +204,40 @@ async fn take_steps(system: Arc<SystemInner>) -> Result<(), Failure> {
 async fn stop_actors(system: &SystemInner) -> bool {
     let schedule = system.shutdown.schedule();
     let mut ticket = None;
-    let closed = |cx: &Context<'_>| system.lifetime.poll_ended(&mut ticket, cx).map(drop);
-    // The task of the turns may have no thread, if actors block them all.
-    ready_before(closed, schedule.end_of_order()).await;
-    turns::close(system);
+    let mut closed = |cx: &Context<'_>| system.lifetime.poll_ended(&mut ticket, cx).map(drop);
     let limit = system.shutdown_limit;
-    for left in laggards::looks(limit) {
-        if actors_end_before(system, schedule.after(limit.saturating_sub(left))).await {
+    let looks = || schedule.looks().chain(laggards::looks(limit));
+    let mut last = Duration::ZERO;
+    while let Some(next) = looks().filter(|it| *it > last).min() {
+        if ready_before(&mut closed, schedule.after(next)).await
+            && actors_end_before(system, schedule.after(next)).await
+        {
             return true;
         }
         // This future may have been polled late.
-        let left = limit.saturating_sub(schedule.elapsed());
-        if left.is_zero() {
-            break;
-        }
-        system.shutdown.laggards.look(system, left);
+        let elapsed = schedule.elapsed();
+        last = looks()
+            .filter(|it| *it <= elapsed)
+            .fold(next, Duration::max);
+        look(system, last);
     }
+    turns::close(system);
     actors_end_before(system, schedule.after(limit)).await
+}
+
+/// Acts on the actors that delay a shutdown. The task of the turns may have no thread, if they block them all.
+fn look(system: &SystemInner, now: Duration) {
+    let shutdown = &system.shutdown;
+    shutdown.laggards.look(system);
+    let schedule = shutdown.schedule();
+    if system.is_closed() || now >= schedule.time_for_order(shutdown.laggards.has_killed()) {
+        return turns::close(system);
+    }
+    shutdown.hangs.look(system, now);
+    if now >= schedule.twelfths(8) && shutdown.time_of_services().is_none() {
+        // A tree is still running, but these must begin no message in the last third.
+        turns::hosted_workers(system).for_each(|it| it.take_turn());
+    }
 }
 
 /// Waits until `end` for the users' jobs of `spawn_blocking`.

@@ -12,6 +12,9 @@ use crate::util::platform::Instant;
 /// The longest time for which a shutdown waits for quiet, whatever its limit.
 const QUIET: Duration = Duration::from_millis(2500);
 
+/// The time that is kept for the actors that wait for their turn, unless that is more than a third.
+const RESERVE: Duration = Duration::from_secs(1);
+
 pub(super) struct Schedule {
     /// The clocks, each with its time at the start. A test may stop its clock, and a shutdown must still end.
     clocks: Vec<(Arc<dyn Executor>, Instant)>,
@@ -35,15 +38,22 @@ impl Schedule {
         self.after(QUIET.min(self.time / 4))
     }
 
-    /// Returns one of the moments at which the shutdown looks for a hung actor. The second, which is the first that can
-    /// find one, comes after a third of the time.
-    pub(super) fn look_for_hang(&self, earlier: u32) -> Moment {
-        self.after((self.time / 4).saturating_add(self.time / 12 * earlier))
+    pub(super) fn twelfths(&self, count: u32) -> Duration {
+        Duration::from_nanos_u128(self.time.as_nanos() * u128::from(count) / 12)
     }
 
-    /// Then all actors are told to stop, so that a hung one costs no other its `on_stop`.
-    pub(super) fn end_of_order(&self) -> Moment {
-        self.after(self.time / 3 * 2)
+    /// Returns the times at which the shutdown looks for hung actors, or may end the order.
+    pub(super) fn looks(&self) -> impl Iterator<Item = Duration> {
+        let ends = [false, true].map(|it| self.time_for_order(it));
+        (1..=10).map(|it| self.twelfths(it)).chain(ends)
+    }
+
+    /// Returns the time after which all actors are told to stop, so that a slow one costs no other its `on_stop`.
+    ///
+    /// If a stopping child has been killed, its siblings get half of the reserve, in which they may flush to an actor outside their tree.
+    pub(super) fn time_for_order(&self, has_killed_child: bool) -> Duration {
+        let reserve = RESERVE.min(self.time - self.twelfths(8));
+        self.time - reserve / (1 + u32::from(has_killed_child))
     }
 
     /// Returns the time since the start, by the clock that is furthest.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use crate::id::ActorLabel;
 use crate::system::registry::AnyActor;
 use crate::system::shutdown::error::{DEFAULT_STOP_LIMIT, ShutdownError, Unfinished};
+use crate::system::shutdown::hangs::Hangs;
 use crate::system::shutdown::laggards::Laggards;
 use crate::system::shutdown::losses::{Loss, Losses};
 use crate::system::shutdown::schedule::{Moment, Schedule};
@@ -36,6 +37,7 @@ pub(crate) struct ShutdownState {
     begun: OnceLock<Begun>,
     /// The part of the limit that was left when the services learned of the shutdown.
     time_of_services: OnceLock<Duration>,
+    pub(super) hangs: Hangs,
     pub(super) laggards: Laggards,
     outcome: Mutex<Outcome>,
     /// Its failure was written to the log.
@@ -90,10 +92,10 @@ impl ShutdownState {
         &begun.expect("only a shutdown calls this").schedule
     }
 
-    /// Returns the moment at which all actors are told to stop. Before the shutdown, that never comes.
-    pub(crate) fn end_of_order(&self) -> Moment {
-        let begun = self.begun.get();
-        begun.map_or_else(Moment::default, |it| it.schedule.end_of_order())
+    /// Returns the start of the time that is kept for `on_stop`. Before the shutdown, that never comes.
+    pub(crate) fn start_of_reserve(&self) -> Moment {
+        let schedule = self.begun.get().map(|it| &it.schedule);
+        schedule.map_or_else(Moment::default, |it| it.after(it.time_for_order(false)))
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
@@ -208,13 +210,8 @@ impl Outcome {
 }
 
 fn unfinished(actor: &dyn AnyActor) -> Unfinished {
-    // A supervisor, a pool, a relay, or a parent after its `on_stop`.
-    let links = actor.links_if_any();
-    let only_waits = actor.supervised().is_some()
-        || actor.supervised_by().is_some_and(|it| it.is_relay())
-        || links.is_some_and(|it| !lock(&it.children).stopping().is_empty());
     Unfinished {
-        place: (actor.is_busy() && !only_waits).then(|| actor.place()),
+        place: actor.place_of_own_work(),
         queued: actor.queued(),
     }
 }

@@ -3,12 +3,10 @@
 use std::any::TypeId;
 use std::future::poll_fn;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use crate::exit::{ExitReason, Place};
-use crate::id::ActorId;
+use crate::exit::ExitReason;
 use crate::system::inner::SystemInner;
 use crate::system::key_set::KeySet;
 use crate::system::phases::ShutdownPhase;
@@ -21,9 +19,6 @@ use crate::tasks::background::spawn_detached;
 use crate::util::wait_queue::Ticket;
 
 type Actor = Arc<dyn AnyActor>;
-
-/// The number of looks for a hung actor that come before the end of the order.
-const LOOKS: u32 = 5;
 
 /// The holder of a turn.
 #[derive(Clone)]
@@ -104,13 +99,29 @@ pub(super) fn close(system: &SystemInner) {
     system.lifetime.set_ended(ExitReason::Shutdown);
 }
 
+/// Lets supervisors stop their children without waiting for turns.
+pub(super) fn free_trees(system: &SystemInner) {
+    if !system.shutdown.advance(Step::TreesAreFree) {
+        return;
+    }
+    for actor in system.registry.of_users() {
+        if actor.is_root_of_tree() {
+            actor.take_turn();
+        } else if actor.is_supervisor() {
+            actor.core().wake();
+        }
+    }
+}
+
+/// Returns the workers of other nodes. The turn of each asks its node to take it back.
+pub(super) fn hosted_workers(system: &SystemInner) -> impl Iterator<Item = Actor> + use<> {
+    let actors = system.registry.of_users().into_iter();
+    actors.filter(|it| it.relayed().is_some_and(|it| !it.is_in_same_system()))
+}
+
 /// Lets stores, singletons and nodes begin to leave. Returns true for the first call.
 fn tell_services(system: &SystemInner) -> bool {
-    let now = system.events.since_start();
-    let left = system.shutdown.deadline().map(|at| at.saturating_sub(now));
-    let is_news = system
-        .shutdown
-        .tell_services(left.unwrap_or(system.shutdown_limit));
+    let is_news = system.shutdown.tell_services(system.time_to_shut_down());
     system.phases.begin(ShutdownPhase::Actors);
     is_news
 }
@@ -124,13 +135,10 @@ struct Turns<'a> {
     /// The roots that may be alive, with the ticket of the wait for the last one.
     trees: Vec<Actor>,
     at_tree: Option<Ticket>,
-    /// The moments of the schedule. Each is None once it has passed.
+    /// None once it has passed.
     end_of_quiet: Option<Moment>,
-    next_look: Option<Moment>,
+    /// A caller of the shutdown usually ends the order earlier, but may no longer be polled.
     end_of_order: Moment,
-    /// The number of looks for a hung actor, and the actor that the last one has found busy, with its count of messages.
-    looks: u32,
-    last_seen: Option<(ActorId, u64)>,
     at_close: Option<Ticket>,
 }
 
@@ -147,10 +155,7 @@ impl<'a> Turns<'a> {
             trees: Vec::from_iter(first.filter(|it| it.restarter().is_none())),
             at_tree: None,
             end_of_quiet: Some(schedule.end_of_quiet()),
-            next_look: Some(schedule.look_for_hang(0)),
-            looks: 0,
-            last_seen: None,
-            end_of_order: schedule.end_of_order(),
+            end_of_order: schedule.after(schedule.time_for_order(true)),
             at_close: None,
         };
         turns.add_new_parties();
@@ -159,43 +164,22 @@ impl<'a> Turns<'a> {
 
     /// Ready when all actors have had their turn, or the time for that has expired.
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        loop {
-            let closed = self.system.lifetime.poll_ended(&mut self.at_close, cx);
-            if closed.is_ready() || self.end_of_order.has_passed(cx) {
-                return Poll::Ready(());
-            }
-            if self.end_of_quiet.take_if(|it| it.has_passed(cx)).is_some() {
-                self.watch.narrow(|it| it.is_stopping_by_turn());
-            }
-            if self.poll_turns(cx).is_ready() {
-                return Poll::Ready(());
-            }
-            if self.next_look.take_if(|it| it.has_passed(cx)).is_none() {
-                return Poll::Pending;
-            }
-            self.look_for_hang();
+        let closed = self.system.lifetime.poll_ended(&mut self.at_close, cx);
+        if closed.is_ready() || self.end_of_order.has_passed(cx) {
+            return Poll::Ready(());
         }
-    }
-
-    /// Lets the trees stop if an actor outside has made no progress since the last look. A slow server, a backlog or a
-    /// long `on_stop` is no such hang, and must not cost the keys their flush to the store of a tree.
-    fn look_for_hang(&mut self) {
-        let may_hang = |it: &&Actor| !it.is_supervisor() && it.place() != Place::Stop;
-        let awaited = self.watch.waits_for().filter(may_hang);
-        let seen = awaited.map(|it| (it.id, it.handled.load(Relaxed)));
-        if std::mem::replace(&mut self.last_seen, seen) == seen && seen.is_some() {
-            return self.free_trees();
+        if self.end_of_quiet.take_if(|it| it.has_passed(cx)).is_some() {
+            self.watch.narrow(|it| it.is_stopping_by_turn());
         }
-        self.looks += 1;
-        self.next_look =
-            (self.looks < LOOKS).then(|| self.system.shutdown.schedule().look_for_hang(self.looks));
+        self.poll_turns(cx)
     }
 
     /// Gives turns until an actor has work. Ready when all actors have had theirs.
     fn poll_turns(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
             if self.poll_trees(cx).is_ready() && tell_services(self.system) {
-                self.announce_leaving();
+                // Their messages would otherwise keep this node busy.
+                hosted_workers(self.system).for_each(|it| self.tell(it));
             }
             ready!(self.watch.poll_quiet(cx));
             self.add_new_parties();
@@ -288,25 +272,5 @@ impl<'a> Turns<'a> {
             self.trees.pop();
         }
         Poll::Ready(())
-    }
-
-    fn free_trees(&mut self) {
-        self.system.shutdown.advance(Step::TreesAreFree);
-        for actor in self.system.registry.of_users() {
-            if actor.is_root_of_tree() {
-                self.tell(actor);
-            } else if actor.is_supervisor() {
-                actor.core().wake();
-            }
-        }
-    }
-
-    /// Asks other nodes to take their workers back. Their messages would otherwise keep this node busy.
-    fn announce_leaving(&mut self) {
-        for actor in self.system.registry.of_users() {
-            if actor.relayed().is_some_and(|it| !it.is_in_same_system()) {
-                self.tell(actor);
-            }
-        }
     }
 }
