@@ -55,6 +55,20 @@ async function read(page, section) {
   return (await page.locator(`#lookup [aria-label='${section}']`).allTextContents()).join();
 }
 
+/**
+ * Opens an address. The page reads the store only once, and on a slow machine says that this has timed out.
+ * @param {Page} page
+ * @param {string} url
+ */
+async function visit(page, url) {
+  await page.goto(url);
+  await sees(page, "#lookup[aria-busy=false]", "");
+  for (const error of await page.locator("#lookup-error").allTextContents()) {
+    assert.match(error, /has not answered within/);
+    await until(async () => (await read(page, "State"), (await page.locator("#lookup-error").count()) === 0));
+  }
+}
+
 /** @param {Page} page @param {string} message @param {string} button @param {string} answer */
 async function confirm(page, message, button, answer) {
   await click(page.locator(".stored", { hasText: message }).first(), button);
@@ -82,7 +96,7 @@ try {
   await shoot(page, "key");
 
   const { hash } = new URL(page.url());
-  await page.goto(inspectors[1] + hash);
+  await visit(page, inspectors[1] + hash);
   await confirm(page, "Payments.Charge", "Discard", "Discard");
   await until(async () => (await read(page, "State")).includes("Cancelled"));
   assert.match(await checkout, /Cancelled|Pending/);
@@ -100,13 +114,18 @@ try {
   }
   await until(async () => (await read(page, "Dead letters")).includes("Payments.Refund"));
 
-  await page.goto(`${inspectors[2]}#dead-letters`);
+  await visit(page, `${inspectors[2]}#dead-letters`);
   await page.getByText("Show 1 of 1").click();
   await sees(page, ".stored a", "Order[7]");
   await shoot(page, "causes");
   await confirm(page, "Payments.Refund", "Retry all", "Retry all");
   await sees(page, "#lookup", "No dead letters");
   await stage.close();
+} catch (error) {
+  for (const page of browser.contexts().flatMap((it) => it.pages())) {
+    console.error(`${page.url()} shows:\n${await page.locator("body").innerText()}`);
+  }
+  throw error;
 } finally {
   await browser.close();
 }
