@@ -161,7 +161,7 @@ impl<P: Protocol> Handle<P> {
     /// | `stop()`, or a parent without a timeout | 5 s |
     /// | the drop of its last handle | 60 s |
     /// | its supervisor, pool or parent | four fifths of its `shutdown` timeout, so 4 s by default |
-    /// | the shutdown of the system | half of the remaining `shutdown_limit`, but not into its last 1.5 s, or less if the row above applies |
+    /// | the shutdown of the system | half of the remaining `shutdown_limit`, or less if the row above applies. Only the futures of its handlers and of `on_stop` get time in the last third, but not the last 1.5 s |
     ///
     /// The caller of a deferred ask that still waits then gets `AskError::NoReply`, and the caller of
     /// a held ask gets `Stopped`. That is reported, and so are the items and futures that are left,

@@ -194,8 +194,9 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             self.pipes.stop_answering();
         }
         let may_answer = is_awaited && (self.pipes.may_answer() || !self.sent.is_empty());
-        (may_answer || self.pipes.has_running_work() || self.may_have_items(cell))
-            && self.stop_wait.lasts(cell, is_awaited || has_forwards(cell))
+        let has_futures = self.pipes.has_running_work();
+        (may_answer || has_futures || self.may_have_items(cell))
+            && (self.stop_wait).lasts(cell, is_awaited || has_forwards(cell), has_futures)
     }
 
     fn expects_work(&self, cell: &Cell<P>, is_awaited: bool) -> bool {
@@ -215,7 +216,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             cell.discard_own(output.seal(), MessageEnd::Abandoned);
             report_dropped(&**cell, "the outputs that come after its `on_stop`", 1);
         }
-        self.pipes.has_running_work() && self.stop_wait.lasts(cell, false)
+        self.pipes.has_running_work() && self.stop_wait.lasts(cell, false, true)
     }
 
     fn close(mut self: Box<Self>, cell: &Cell<P>) {

@@ -22,13 +22,14 @@ pub(crate) struct Wait {
     since: Duration,
     until: Duration,
     timer: Deadline,
-    /// The last second of a shutdown. It comes earlier at the drop of a system, and even if a test has stopped the clock.
+    /// The end of waits in a shutdown. It comes earlier at the drop of a system, and even if a test has stopped the clock.
     too_late: Moment,
 }
 
 impl StopWait {
     /// Begins or continues the wait. Returns false once it has expired, which is reported if the actor `is_awaited`.
-    pub(super) fn lasts(&mut self, actor: &Core, is_awaited: bool) -> bool {
+    /// `has_futures` says that some of the work would be lost, unlike a long poll.
+    pub(super) fn lasts(&mut self, actor: &Core, is_awaited: bool, has_futures: bool) -> bool {
         let now = actor.system.events.since_start();
         let since = match self {
             StopWait::NotBegun => now,
@@ -36,7 +37,7 @@ impl StopWait {
             StopWait::Expired => return false,
         };
         // A shutdown that begins during the wait moves its end.
-        let until = actor.waits_for_work_until(since);
+        let until = actor.waits_for_work_until(since, has_futures);
         let mut wait = match std::mem::replace(self, StopWait::Expired) {
             StopWait::Waiting(wait) if wait.until == until => wait,
             _ => {
@@ -45,7 +46,7 @@ impl StopWait {
                     since,
                     until,
                     timer,
-                    too_late: actor.system.shutdown.start_of_reserve(),
+                    too_late: actor.system.shutdown.end_of_waits(has_futures),
                 })
             }
         };

@@ -105,7 +105,7 @@ impl<P: Protocol> Context<P> {
     pub(crate) fn waits_for_forwards(&mut self) -> bool {
         has_forwards(self.cell()) && {
             let (cell, own) = self.parts();
-            own.stop_wait.lasts(cell, true)
+            own.stop_wait.lasts(cell, true, false)
         }
     }
 

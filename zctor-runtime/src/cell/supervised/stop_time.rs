@@ -12,8 +12,8 @@ const WITHOUT_KILL: Duration = Duration::from_secs(5);
 /// The wait after the drop of the last handle. The program has not asked for that stop, so it outlasts the usual timeouts of
 /// requests. It has an end because a future may wait for the drop of the state, as the reader of a channel does.
 const WITHOUT_HANDLES: Duration = Duration::from_secs(60);
-/// The end of a shutdown in which no actor waits, unless that is more than a third. A slow child is killed a second before
-/// the limit, so this leaves it half a second for `on_stop`.
+/// The end of a shutdown in which no actor waits even for its futures. A slow child is killed a second before the limit, so
+/// this leaves it half a second for `on_stop`.
 const END_OF_SHUTDOWN: Duration = Duration::from_millis(1500);
 
 /// Returns the time from `since` that work may take before a kill `at`. The last fifth is for `on_stop`.
@@ -77,25 +77,27 @@ impl Core {
 
     /// Returns true if the last third of a shutdown has begun.
     pub fn is_late_in_shutdown(&self) -> bool {
-        let (now, end) = (
-            self.system.events.since_start(),
-            self.system.shutdown.deadline(),
-        );
-        end.is_some_and(|end| end.saturating_sub(now) <= self.system.shutdown_limit / 3)
+        let now = self.system.events.since_start();
+        self.time_in_shutdown(now, false)
+            .is_some_and(|time| time.is_zero())
     }
 
     /// Returns the time from `since` that work may take in a shutdown. It is only half of the remaining time, because
     /// other actors and the services stop after this actor. The waits of a supervisor's children add up, so none
-    /// extends into the time that is kept for `on_stop`.
-    fn time_in_shutdown(&self, since: Duration) -> Option<Duration> {
+    /// extends into the last third, unless the actor `has_futures` that would be lost, such as the write of a late flush.
+    fn time_in_shutdown(&self, since: Duration, has_futures: bool) -> Option<Duration> {
         let left = self.system.shutdown.deadline()?.saturating_sub(since);
-        let usable = left.saturating_sub(END_OF_SHUTDOWN.min(self.system.shutdown_limit / 3));
-        Some(usable.min(left / 2))
+        let third = self.system.shutdown_limit / 3;
+        let kept = match has_futures {
+            true => third.min(END_OF_SHUTDOWN),
+            false => third,
+        };
+        Some(left.saturating_sub(kept).min(left / 2))
     }
 
     /// Returns the end of a wait that has begun at `since`. Both are times since the start of the system.
-    pub(crate) fn waits_for_work_until(&self, since: Duration) -> Duration {
-        let in_shutdown = self.time_in_shutdown(since);
+    pub(crate) fn waits_for_work_until(&self, since: Duration, has_futures: bool) -> Duration {
+        let in_shutdown = self.time_in_shutdown(since, has_futures);
         let by_parent = self.killed_at().map(|at| time_for_work(since, at));
         let wait = in_shutdown.into_iter().chain(by_parent).min();
         since.saturating_add(wait.unwrap_or(match self.has_flag(ABANDONED) {

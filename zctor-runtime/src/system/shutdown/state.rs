@@ -92,10 +92,13 @@ impl ShutdownState {
         &begun.expect("only a shutdown calls this").schedule
     }
 
-    /// Returns the start of the time that is kept for `on_stop`. Before the shutdown, that never comes.
-    pub(crate) fn start_of_reserve(&self) -> Moment {
+    /// Returns the moment after which no stop waits for background work. Before the shutdown, that never comes.
+    pub(crate) fn end_of_waits(&self, has_futures: bool) -> Moment {
         let schedule = self.begun.get().map(|it| &it.schedule);
-        schedule.map_or_else(Moment::default, |it| it.after(it.time_for_order(false)))
+        schedule.map_or_else(Moment::default, |it| match has_futures {
+            true => it.after(it.time_for_order(false)),
+            false => it.after(it.twelfths(8)),
+        })
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
