@@ -299,6 +299,7 @@ fn killed_actor_with_blocked_start_hook_ends() {
     });
 }
 
+/// Linux may leave a thread out while others exit, so wait for a count instead of asserting it.
 #[cfg(target_os = "linux")]
 fn threads_named(prefix: &str) -> usize {
     let tasks = std::fs::read_dir("/proc/self/task").unwrap();
@@ -327,7 +328,9 @@ fn workers_resume_and_replacements_end_after_blocking() {
                 gate.await_arrival();
             }
             assert_eq!(other.ping().wait().unwrap(), 1);
-            assert!(threads_named("again-") >= 10, "eight are held, two are not");
+            eventually("eight are held, two are not", || {
+                threads_named("again-") >= 10
+            });
             gates.iter().for_each(Gate::open);
             for blocker in blockers {
                 blocker.ping().wait().unwrap();

@@ -187,6 +187,7 @@ fn builder_option_gives_any_actor_a_dedicated_thread() {
     });
 }
 
+/// Linux may leave a thread out while others exit, so wait for a count instead of asserting it.
 #[cfg(target_os = "linux")]
 fn threads_named(prefix: &str) -> usize {
     let tasks = std::fs::read_dir("/proc/self/task").unwrap();
@@ -214,7 +215,7 @@ fn dedicated_thread_ends_with_its_actor() {
             for own in &actors {
                 own.ping().wait().unwrap();
             }
-            assert_eq!(threads_named("ends-Own"), 5);
+            eventually("each has a thread", || threads_named("ends-Own") == 5);
             let ends: Vec<_> = actors.iter().map(|own| own.stopped()).collect();
             actors.into_iter().for_each(way);
             for end in ends {
