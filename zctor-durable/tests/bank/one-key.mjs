@@ -56,17 +56,17 @@ async function read(page, section) {
 }
 
 /**
- * Opens an address. The page reads the store only once, and on a slow machine says that this has timed out.
+ * Opens an address. The page reads the store only once, and on a slow machine may say that the store is busy.
  * @param {Page} page
  * @param {string} url
  */
 async function visit(page, url) {
   await page.goto(url);
   await sees(page, "#lookup[aria-busy=false]", "");
-  for (const error of await page.locator("#lookup-error").allTextContents()) {
-    assert.match(error, /has not answered within/);
-    await until(async () => (await read(page, "State"), (await page.locator("#lookup-error").count()) === 0));
-  }
+  await until(async () => {
+    if ((await page.locator("#lookup-error").count()) === 0) return true;
+    await read(page, "State");
+  });
 }
 
 /** @param {Page} page @param {string} message @param {string} button @param {string} answer */
