@@ -9,7 +9,7 @@ use std::process::Command;
 use crate::package;
 use crate::programs::{DURABLE, PLAIN, Program, Shape, Types};
 
-/// The most lines for each further actor: about 3 % above the count with Rust 1.95 on x86-64 Linux.
+/// The most lines for each further actor: just above the count with Rust 1.100 on x86-64 Linux.
 const LIMITS: [(&str, Program, i64); 2] = [("plain", PLAIN, 18_700), ("durable", DURABLE, 52_000)];
 
 /// The number of messages of each actor.
