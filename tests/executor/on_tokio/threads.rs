@@ -8,7 +8,7 @@ use zctor::prelude::*;
 use zctor::{ExitReason, Metrics};
 
 use super::{Clerk, ClerkState, clerk, multi_thread, on_each_runtime};
-use crate::support::{HANG, eventually, rounds, within};
+use crate::support::{eventually, rounds, within};
 
 #[tokio::test]
 async fn handlers_run_on_the_thread_of_a_tokio_test() -> zctor::Result<()> {
@@ -100,7 +100,7 @@ fn system_has_one_thread_until_it_needs_more() {
             let system = System::builder().name("lean").on_tokio().build().unwrap();
             let clerk = clerk(&system);
             clerk.remind(Duration::from_millis(1)).unwrap();
-            while clerk.total().timeout(HANG).await.unwrap() == 0 {}
+            while clerk.total().timeout(crate::support::HANG).await.unwrap() == 0 {}
             eventually("it has one thread", || threads() == 1);
             system.spawn_blocking(|| ()).await.unwrap();
             eventually("it has two threads", || threads() == 2);
