@@ -1,6 +1,8 @@
 //! Handlers that block their thread. They cannot be interrupted: the runtime reports the actor,
 //! replaces its worker, and counts a killed one as dead after the grace period.
 
+#[cfg(target_os = "linux")]
+use crate::support::threads_named;
 use crate::support::{Gate, HANG, child_process, eventually, within};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -297,16 +299,6 @@ fn killed_actor_with_blocked_start_hook_ends() {
         system.shutdown().wait().unwrap();
         assert!(slow.started().wait().is_err(), "it stays so");
     });
-}
-
-/// Linux may leave a thread out while others exit, so wait for a count instead of asserting it.
-#[cfg(target_os = "linux")]
-fn threads_named(prefix: &str) -> usize {
-    let tasks = std::fs::read_dir("/proc/self/task").unwrap();
-    tasks
-        .filter_map(|task| std::fs::read_to_string(task.ok()?.path().join("comm")).ok())
-        .filter(|name| name.starts_with(prefix))
-        .count()
 }
 
 #[cfg(target_os = "linux")]

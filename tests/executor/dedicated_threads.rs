@@ -2,6 +2,8 @@
 
 #[cfg(target_os = "linux")]
 use crate::support::child_process;
+#[cfg(target_os = "linux")]
+use crate::support::threads_named;
 use crate::support::{Gate, HANG, eventually, within};
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -185,16 +187,6 @@ fn builder_option_gives_any_actor_a_dedicated_thread() {
         assert!(dedicated.may_wait().wait().unwrap());
         system.shutdown().wait().unwrap();
     });
-}
-
-/// Linux may leave a thread out while others exit, so wait for a count instead of asserting it.
-#[cfg(target_os = "linux")]
-fn threads_named(prefix: &str) -> usize {
-    let tasks = std::fs::read_dir("/proc/self/task").unwrap();
-    tasks
-        .filter_map(|task| std::fs::read_to_string(task.ok()?.path().join("comm")).ok())
-        .filter(|name| name.starts_with(prefix))
-        .count()
 }
 
 #[cfg(target_os = "linux")]

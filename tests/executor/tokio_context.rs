@@ -1,6 +1,8 @@
 //! With the feature `tokio`, handlers, hooks and drops run inside the context of a tokio runtime,
 //! on every kind of thread.
 
+#[cfg(target_os = "linux")]
+use crate::support::threads_named;
 use crate::support::{Gate, eventually, within};
 use std::cell::OnceCell;
 use std::future::Future;
@@ -341,13 +343,6 @@ fn system_in_a_thread_local_ends_with_its_thread() {
 #[cfg(target_os = "linux")]
 #[test]
 fn own_runtime_ends_its_threads_with_the_system() {
-    fn threads_named(prefix: &str) -> usize {
-        let tasks = std::fs::read_dir("/proc/self/task").unwrap();
-        tasks
-            .filter_map(|task| std::fs::read_to_string(task.ok()?.path().join("comm")).ok())
-            .filter(|name| name.starts_with(prefix))
-            .count()
-    }
     within(60, || {
         for _ in 0..30 {
             let system = System::builder()

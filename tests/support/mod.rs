@@ -138,3 +138,13 @@ pub fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
     }
     panic!("not within {HANG:?}: {what}");
 }
+
+/// Linux may leave a thread out while others exit, so wait for a count instead of asserting it.
+#[cfg(target_os = "linux")]
+pub(crate) fn threads_named(prefix: &str) -> usize {
+    let tasks = std::fs::read_dir("/proc/self/task").unwrap();
+    tasks
+        .filter_map(|task| std::fs::read_to_string(task.ok()?.path().join("comm")).ok())
+        .filter(|name| name.starts_with(prefix))
+        .count()
+}
