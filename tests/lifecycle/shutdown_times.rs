@@ -365,7 +365,7 @@ fn child_that_only_waits_for_a_future_or_for_its_turn_is_not_considered_hung() {
 
 #[test]
 fn slow_children_leave_the_last_second_to_the_others_and_halve_it() {
-    for (slow, stop_of_store) in [(2, 9_000 * MS), (3, 9_600 * MS)] {
+    for (slow, stop_of_store) in [(2, 9_000 * MS), (3, 9_550 * MS)] {
         simulate_seeds(20, async move |scene| {
             let tree = scene.tree(Some(scene.script("store")), None).await;
             for number in 0..slow {
@@ -387,9 +387,11 @@ fn slow_children_leave_the_last_second_to_the_others_and_halve_it() {
 fn last_child_may_use_the_last_second_even_if_another_tree_waits() {
     simulate(async |scene| {
         let other = scene.tree(Some(scene.script("other")), None).await;
-        let child = Cache::child(scene.script("slow").stopping(hang));
-        let child = child.restart(Restart::Temporary);
-        other.start_child("slow", child).await.unwrap();
+        for name in ["first", "second", "third"] {
+            let child = Cache::child(scene.script("slow").stopping(hang));
+            let child = child.restart(Restart::Temporary);
+            other.start_child(name, child).await.unwrap();
+        }
         let drain = scene.work(4_900 * MS, "drained");
         let inner = scene.clone();
         let save = move || inner.work(4_800 * MS, "saved");
@@ -401,7 +403,7 @@ fn last_child_may_use_the_last_second_even_if_another_tree_waits() {
         let _tree = Tree::start(&scene.system, plan).await.unwrap();
         scene.failed_shutdown().await;
         assert_eq!(scene.times("saved"), [9_700 * MS]);
-        assert_eq!(scene.times("stop other"), [9_600 * MS]);
+        assert_eq!(scene.times("stop other"), [9_950 * MS]);
     });
 }
 

@@ -12,6 +12,7 @@ mod laggards;
 pub(crate) mod losses;
 pub(crate) mod order;
 pub(crate) mod schedule;
+mod sightings;
 pub(crate) mod state;
 pub mod turns;
 
@@ -19,7 +20,7 @@ use std::fmt;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Acquire;
+use std::sync::atomic::Ordering::{Acquire, SeqCst};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -228,12 +229,14 @@ async fn stop_actors(system: &SystemInner) -> bool {
 /// Acts on the actors that delay a shutdown. The task of the turns may have no thread, if they block them all.
 fn look(system: &SystemInner, now: Duration) {
     let shutdown = &system.shutdown;
-    shutdown.laggards.look(system);
+    let actors = system.registry.of_users();
+    laggards::look(system, &actors);
     let schedule = shutdown.schedule();
-    if system.is_closed() || now >= schedule.time_for_order(shutdown.laggards.has_killed()) {
+    if system.is_closed() || now >= schedule.time_for_order(shutdown.has_killed_child.load(SeqCst))
+    {
         return turns::close(system);
     }
-    shutdown.hangs.look(system, now);
+    hangs::look(system, &actors, now);
     if now >= schedule.twelfths(8) && shutdown.time_of_services().is_none() {
         // A tree is still running, but these must begin no message in the last third.
         turns::hosted_workers(system).for_each(|it| it.take_turn());

@@ -8,10 +8,9 @@ use std::time::Duration;
 use crate::id::ActorLabel;
 use crate::system::registry::AnyActor;
 use crate::system::shutdown::error::{DEFAULT_STOP_LIMIT, ShutdownError, Unfinished};
-use crate::system::shutdown::hangs::Hangs;
-use crate::system::shutdown::laggards::Laggards;
 use crate::system::shutdown::losses::{Loss, Losses};
 use crate::system::shutdown::schedule::{Moment, Schedule};
+use crate::system::shutdown::sightings::Sightings;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
@@ -37,8 +36,9 @@ pub(crate) struct ShutdownState {
     begun: OnceLock<Begun>,
     /// The part of the limit that was left when the services learned of the shutdown.
     time_of_services: OnceLock<Duration>,
-    pub(super) hangs: Hangs,
-    pub(super) laggards: Laggards,
+    pub(super) sightings: Sightings,
+    /// `laggards.rs` has killed a child that was stopping, so that the next child of that tree has its turn.
+    pub(super) has_killed_child: AtomicBool,
     outcome: Mutex<Outcome>,
     /// Its failure was written to the log.
     pub(crate) is_reported: AtomicBool,
