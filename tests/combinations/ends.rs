@@ -380,7 +380,7 @@ fn stop_completes_an_orderly_restart_beside_a_slow_start() {
 }
 
 #[test]
-fn crashed_child_refuses_its_asks_while_a_sibling_still_stops() {
+fn crashed_child_keeps_no_ask_waiting_while_a_sibling_still_stops() {
     async fn crash(system: System, supervisor_gives_up: bool) {
         let times = Times([
             (Duration::ZERO, Duration::ZERO),
@@ -396,8 +396,9 @@ fn crashed_child_refuses_its_asks_while_a_sibling_still_stops() {
         let (began, crashes) = (system.now(), if supervisor_gives_up { 4 } else { 1 });
         let _crashes = Vec::from_iter((0..crashes).map(|_| clerk.poison().send()));
         for _queued_and_later in 0..2 {
-            let error = clerk.call(true).await.unwrap_err();
-            assert_eq!((error.http_status(), system.now()), (503, began), "{error}");
+            let status = clerk.call(true).await.err().map(|it| it.http_status());
+            let expected = supervisor_gives_up.then_some(503);
+            assert_eq!((status, system.now()), (expected, began));
         }
         bureau.stopped().await;
         assert!(system.now() - began >= 2 * SECOND);

@@ -10,6 +10,7 @@ mod any_handle;
 mod async_states;
 mod backlogs_in_stops;
 mod crashes;
+mod crashes_in_stops;
 mod ctx_fail;
 mod durations;
 mod error_conversions;

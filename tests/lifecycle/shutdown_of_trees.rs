@@ -3,13 +3,12 @@
 use std::future::pending;
 use std::sync::{Arc, OnceLock};
 
-use futures_util::future::join;
 use zctor::ExitReason;
 use zctor::prelude::*;
 use zctor::supervising::{Restart, Task};
 
 use crate::scripted::{
-    Cache, HOUR, MS, NOW, Plan, SECOND, Stage, Store, Tree, act, assert_says, disk_is_full,
+    Cache, MS, NOW, Plan, SECOND, Stage, Store, Tree, act, assert_says, disk_is_full,
     is_caused_by_the_disk, pass, simulate, simulate_seeds, step,
 };
 
@@ -189,40 +188,6 @@ fn crash_with_a_restart_is_no_loss() {
 }
 
 #[test]
-fn child_that_crashes_in_a_stopping_tree_is_not_restarted_and_loses_its_queue() {
-    simulate(async |scene| {
-        let inner = scene.clone();
-        let top = scene.script("top");
-        let top = top.stopping(move || inner.work(2 * SECOND, "saved"));
-        let tree = scene.tree(Some(scene.script("base")), Some(top)).await;
-        let base = tree.base();
-        let meanwhile = async {
-            scene.system.sleep(SECOND).await;
-            base.run(disk_is_full()).unwrap();
-            base.note("after".to_owned()).unwrap();
-        };
-        let (error, ()) = join(scene.failed_shutdown(), meanwhile).await;
-        assert_eq!(scene.lines(), ["stop top", "saved"]);
-        assert_says(&error, "has dropped the message `Note`");
-        assert!(is_caused_by_the_disk(&error), "{error}");
-    });
-}
-
-#[test]
-fn queue_of_a_child_whose_restart_comes_too_late_is_a_loss() {
-    simulate(async |scene| {
-        let (tree, script) = (scene.tree(None, None).await, scene.script("store"));
-        let child = Store::child_with(move || script.clone()).backoff(HOUR, HOUR);
-        let store = tree.start_child("store", child).await.unwrap();
-        store.run(disk_is_full()).unwrap();
-        store.note("row".to_owned()).unwrap();
-        scene.system.sleep(SECOND).await;
-        let error = scene.failed_shutdown().await;
-        assert_says(&error, "has dropped the message `Note`");
-    });
-}
-
-#[test]
 fn older_outsider_delivers_its_backlog_to_a_tree_with_a_task() {
     simulate(async |scene| {
         let stage = scene.stage(scene.script("stage"));
@@ -377,7 +342,7 @@ fn signal_stops_the_server_without_a_wait_for_quiet() {
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         let runtime = runtime.enable_all().start_paused(true).build().unwrap();
         runtime.block_on(async {
-            let builder = System::builder().on_tokio().shutdown_limit(HOUR);
+            let builder = System::builder().on_tokio().shutdown_limit(3600 * SECOND);
             let scene = crate::scripted::Scene::new(&builder.build().unwrap());
             let (store, inner) = (scene.store(scene.script("store")), scene.clone());
             let (release, released) = tokio::sync::oneshot::channel();

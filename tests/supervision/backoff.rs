@@ -196,7 +196,7 @@ fn messages_are_kept_during_the_backoff() {
 }
 
 #[test]
-fn stop_during_the_backoff_is_immediate() {
+fn stop_during_the_backoff_is_immediate_and_answers_the_queue() {
     within(30, || {
         let sim = Sim::new(1);
         let plan = Plan::default();
@@ -215,7 +215,7 @@ fn stop_during_the_backoff_is_immediate() {
         patient.stop();
         sim.block_on(patient.stopped()).unwrap();
         assert_eq!(sim.elapsed(), before);
-        assert!(sim.block_on(asked).unwrap().unwrap_err().is_stopped());
+        sim.block_on(asked).unwrap().unwrap();
         assert_eq!(sim.system().actor_count(), 0);
     });
 }

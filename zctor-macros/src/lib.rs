@@ -532,8 +532,11 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 /// A restarted actor gets a new state from its factory, and keeps its mailbox. So handles stay
 /// valid, and the new state handles the queued messages, but not the message that caused the crash.
 /// The hook `on_restart` runs before `on_start`. The timers, pipes, monitors and links of the old
-/// state are removed, and the children that the old state had spawned have exited. A supervisor
-/// that has been told to stop begins no restart.
+/// state are removed, and the children that the old state had spawned have exited.
+///
+/// A supervisor that has been told to stop restarts a child only under `one_for_one`, after a crash
+/// of a handler, and for messages that are queued or that later children may still send. Its state
+/// is therefore dropped only when the children that may need its factories have exited.
 ///
 /// If several children are restarted together, each running child finishes its current message, and
 /// keeps its queued messages. A child that is stopped without a restart handles all its queued

@@ -2,6 +2,7 @@
 //! messages.
 
 use std::future::poll_fn;
+use std::ops::DerefMut;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{self, Poll};
@@ -17,6 +18,8 @@ use crate::actor::turn::Turn;
 use crate::cell::ending::Ended;
 use crate::cell::work::Doing;
 use crate::cell::{Cell, Core, in_own_frame, is_large};
+use crate::children::arguments::Arguments;
+use crate::children::factory::{AnyChild, Factories};
 use crate::exit::{Exit, ExitKind, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::lifecycle::state::{LoopEnd, MessageLoop};
@@ -46,6 +49,38 @@ pub fn begin_end(core: &Core, end: &LoopEnd) -> Ended {
 #[inline(never)]
 fn drop_state<S>(core: &Core, end: &LoopEnd, state: S) {
     reply_channel::ended_with(begin_end(core, end), || drop(state));
+}
+
+/// Like [`drop_state`], but after its last stop a supervisor leaves its state to its children.
+fn leave_state<P, S>(cell: &Arc<Cell<P>>, end: &LoopEnd, state: S)
+where
+    P: Protocol,
+    S: DerefMut<Target: Behavior<P> + Sized> + Send + 'static,
+{
+    let is_last = matches!(end, LoopEnd::Orderly) && !cell.may_go_on(kind(end, cell));
+    let Some(children) = cell.supervised().filter(|_| is_last) else {
+        return drop_state(cell, end, state);
+    };
+    cell.set_ending();
+    children.keep_state(cell, Box::new(Stopped(Some(state), Arc::clone(cell))));
+}
+
+/// The state of a supervisor after its `on_stop`. It is None only during its drop.
+struct Stopped<P: Protocol, S>(Option<S>, Arc<Cell<P>>);
+
+impl<P: Protocol, S: DerefMut<Target: Behavior<P> + Sized>> Factories for Stopped<P, S> {
+    fn child(&mut self, name: &'static str, index: usize, given: Option<Arguments>) -> AnyChild {
+        match &mut self.0 {
+            Some(state) => (&mut **state, &self.1).child(name, index, given),
+            None => AnyChild::none(),
+        }
+    }
+}
+
+impl<P: Protocol, S> Drop for Stopped<P, S> {
+    fn drop(&mut self) {
+        reply_channel::ended_with(self.1.ended(), || self.0 = None);
+    }
 }
 
 pub fn boxed<P, S>(cell: &Arc<Cell<P>>, state: S) -> MessageLoop
@@ -139,7 +174,11 @@ where
             }
             end
         };
-        drop_state(&cell, &end, state);
+        if const { P::SUPERVISES.is_some() } {
+            leave_state(&cell, &end, state);
+        } else {
+            drop_state(&cell, &end, state);
+        }
         end
     }
 }

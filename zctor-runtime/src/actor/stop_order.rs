@@ -12,7 +12,7 @@ use crate::util::sort::sort_by_rank;
 
 /// Returns the children to stop: first the spawned ones, then the supervised ones. Supervised
 /// children keep their queued messages if the actor `goes_on` after a restart. Otherwise those
-/// that wait for a restart end immediately.
+/// that wait for a restart end immediately, unless they restart for their queues.
 pub(super) fn stop_order(
     actor: &Arc<dyn AnyActor>,
     goes_on: bool,

@@ -21,7 +21,7 @@
 //! children end and the background work is dropped, the id and the name are free, the end is recorded as an event, and then those that
 //! wait for the end, or monitor the actor, are told. An actor that was killed and still blocks its
 //! thread is ended from outside; its task ends it once more, without effect, when the handler
-//! returns.
+//! returns. Only the state of a supervisor may outlive its stop, while its children need its factories.
 
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -40,6 +40,7 @@ use crate::actor::failed_handler::{end_without_start, is_start_cut_short};
 use crate::actor::stop_order::stop_order;
 use crate::cell::Core;
 use crate::cell::flags::{HURRIED, WAITED};
+use crate::cell::work::Doing;
 use crate::children::stop::StopChildren;
 use crate::deadlock::{Waiter, tracker};
 use crate::exit::{Cause, Crash, ExitKind, ExitReason, Place};
@@ -230,6 +231,7 @@ impl ActorTask {
                     self.end_incarnation(reason);
                     return Poll::Ready(());
                 };
+                core.set_doing(Doing::Work);
                 core.set_rests_waiting(false);
                 if let Some(children) = core.supervised() {
                     children.resume();

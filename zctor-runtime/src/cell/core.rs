@@ -38,7 +38,7 @@ pub struct Profile {
     pub variants: &'static [Variant],
     pub(super) is_durable: bool,
     /// The actor has neither messages nor children, like a `Task`.
-    pub(super) is_task: bool,
+    pub is_task: bool,
 }
 
 impl Profile {

@@ -61,8 +61,8 @@ impl Core {
     #[inline]
     pub(crate) fn restarter_after(&self, kind: ExitKind) -> Option<&dyn Restarter> {
         let restarter = self.restarter()?;
-        // A child that restarts itself may still need a state for its queue.
-        let is_over = self.is_given_up() || self.is_final() && !self.restarts_itself();
+        // A child may still need a state for its queue.
+        let is_over = self.is_given_up() || self.is_final() && self.supervised_by().is_none();
         let goes_on = !is_over && restarter.restarts_after(self, kind);
         goes_on.then_some(restarter)
     }

@@ -118,7 +118,9 @@ impl Core {
 
     /// Returns true if the supervisor of this child must not stop it yet, because younger actors may still need it.
     pub(crate) fn waits_for_turn(&self) -> bool {
-        !self.has_flag(HAS_TURN) && !self.is_settled() && self.is_in_ordered_tree()
+        // A paused child exits or restarts by itself.
+        let may_run = !self.has_ended() && !self.is_reserved();
+        !self.has_flag(HAS_TURN) && may_run && self.is_in_ordered_tree()
     }
 
     /// Returns true if this child is a supervisor that may be waiting for the turns of its own children.

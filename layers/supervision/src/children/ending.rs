@@ -59,6 +59,7 @@ impl ChildTable {
     /// task that could.
     pub(crate) fn abandon(&self) {
         self.close(QueueState::Closed);
+        self.drop_last_state();
         for child in self.actors().iter().rev() {
             self.pass_on_dropped_supervisor(&**child);
             if !child.has_ended() {

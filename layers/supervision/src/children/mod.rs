@@ -7,6 +7,7 @@ pub(crate) mod ending;
 pub(crate) mod error;
 pub(crate) mod in_tree;
 pub(crate) mod info;
+pub(crate) mod last_restarts;
 pub(crate) mod options;
 pub(crate) mod parent_link;
 pub(crate) mod pool_workers;

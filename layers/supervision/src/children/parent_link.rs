@@ -20,9 +20,11 @@ use zctor_runtime::{
 };
 
 use crate::children::in_tree::InTree;
+use crate::children::last_restarts::{Tries, is_crash_of_handler};
 use crate::children::options::Restart;
 use crate::children::queue::{ChildExit, Cost, Queued};
 use crate::children::record::Key;
+use crate::children::table::ChildTable;
 use crate::children::wait_node::{PlanNode, plan_key};
 
 #[allow(missing_debug_implementations)]
@@ -59,6 +61,9 @@ struct Current {
     /// No plan waits for this start, so the child reports it: see `supervision/lone_starts.rs`.
     starts_alone: bool,
     cost: Cost,
+    /// The last incarnation has ended after the supervisor was told to stop.
+    has_ended_late: bool,
+    tries: Tries,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -136,8 +141,7 @@ impl Parent for ParentLink {
     }
 
     fn is_supervisor_ending(&self) -> bool {
-        let supervisor = self.supervisor.upgrade();
-        supervisor.is_some_and(|it| it.child_table().is_some_and(|table| table.is_closed()))
+        self.table().is_some_and(|table| table.is_closed())
     }
 
     fn report_start(&self) {
@@ -172,7 +176,10 @@ impl Parent for ParentLink {
     fn wait_for_state(&self, child: &Core) -> Option<Wait> {
         // The number is read first: it grows before the child can pause once more.
         let number = self.incarnations.load(Acquire);
-        let waits = child.waits_for_state() && self.supervisor.strong_count() > 0;
+        // The child of a supervisor that has stopped exits or restarts by itself.
+        let waits = child.waits_for_state()
+            && self.supervisor.strong_count() > 0
+            && !self.is_supervisor_ending();
         let plan = waits.then(|| PlanNode::of(Weak::clone(&self.supervisor)))?;
         Some(Wait::by_state(number, plan, Awaited::Begin))
     }
@@ -197,6 +204,11 @@ impl Restarter for ParentLink {
     }
 
     fn restarts_after(&self, actor: &Core, kind: ExitKind) -> bool {
+        if actor.is_final() {
+            // A paused child asks only after `take_next` has refused it.
+            let may_need_state = kind == ExitKind::Error && !actor.has_flag(PAUSED | KILLED);
+            return may_need_state && self.in_last_stop(actor).is_some_and(|it| it.1.queued() > 0);
+        }
         self.supervisor.strong_count() > 0 && (actor.is_suspended() || self.restart.is_after(kind))
     }
 
@@ -206,6 +218,10 @@ impl Restarter for ParentLink {
         actor.record(sets, || EventKind::Exited(reason.clone()));
         actor.announce(Scope::Incarnation, &exit);
         let report = self.end(StartPhase::Stateless, Some(exit), reason.clone());
+        let supervisor = self.supervisor.upgrade();
+        let is_late = supervisor.is_some_and(|it| it.mailbox_state().is_closed())
+            || self.is_supervisor_ending();
+        lock(&self.current).has_ended_late = is_late;
         // From here on the next incarnation may begin, also before the report is sent.
         actor.set_flags(PAUSED);
         if let Some(report) = report {
@@ -215,12 +231,57 @@ impl Restarter for ParentLink {
     }
 
     /// A restart that has begun before a stop is completed, so that the new state handles the queue.
-    fn take_next(&self, _: &Core, _is_final: bool) -> Option<MessageLoop> {
-        lock(&self.current).next.take()
+    fn take_next(&self, actor: &Core, _is_final: bool) -> Option<MessageLoop> {
+        let next = lock(&self.current).next.take();
+        next.or_else(|| self.restart_in_last_stop(actor))
     }
 }
 
 impl ParentLink {
+    fn table(&self) -> Option<Arc<ChildTable>> {
+        self.supervisor.upgrade()?.child_table().cloned()
+    }
+
+    /// Returns the supervisor's table and the child, if the child can have a restart of `last_restarts.rs` now.
+    fn in_last_stop(&self, actor: &Core) -> Option<(Arc<ChildTable>, Arc<dyn AnyActor>)> {
+        let table = self.table().filter(|it| it.is_closed())?;
+        let child = table.record(self.key, |it| Arc::clone(&it.actor))?;
+        let can_restart = table.has_last_restarts(self.key) && table.has_last_state();
+        (can_restart && child.id == actor.id).then_some((table, child))
+    }
+
+    /// Returns true, and counts the restart, if a handler has crashed and messages are queued, or later siblings may still
+    /// send some. Called during a stop or a shutdown.
+    pub(crate) fn takes_last_restart(&self, table: &ChildTable, child: &dyn AnyActor) -> bool {
+        if !table.has_last_restarts(self.key) || child.has_flag(KILLED) {
+            return false;
+        }
+        let (queued, budget) = (child.queued(), table.supervision().rules.max_restarts);
+        let current = &mut *lock(&self.current);
+        let previous = current.previous.as_ref();
+        previous.is_some_and(|it| is_crash_of_handler(it.reason()))
+            && (queued > 0 || current.has_ended_late && !child.is_final())
+            && current.tries.charge(queued, budget)
+    }
+
+    fn restart_in_last_stop(&self, actor: &Core) -> Option<MessageLoop> {
+        let (table, child) = self.in_last_stop(actor)?;
+        if !self.takes_last_restart(&table, &*child) {
+            return None;
+        }
+        let mut current = lock(&self.current);
+        if current.phase != StartPhase::Stateless {
+            return None;
+        }
+        self.incarnations.fetch_add(1, AcqRel);
+        (current.phase, current.starts_alone) = (StartPhase::Starting, false);
+        drop(current);
+        // A kill and a closed mailbox stay, because they may be the supervisor's.
+        let over = FAILED | FAILED_EARLY | ENDING | SUSPENDED | PAUSED;
+        actor.flags.fetch_and(!over, AcqRel);
+        Some(table.last_incarnation(self.key, child))
+    }
+
     /// Begins the start with this number. An actor that is paused comes with its `next` state: its
     /// mailbox is opened again, and its task woken.
     pub(crate) fn begin(

@@ -38,7 +38,7 @@ pub enum Cost {
     /// A restart of the budget, and the backoff.
     #[default]
     Charged,
-    /// Only the backoff, because the cause has been charged already: a retried ask, or a node that is gone.
+    /// Only the backoff: in a shutdown, or if the cause was charged already, such as a retried ask or a lost node.
     Repeated,
     /// Nothing, because the child moves to another node in order.
     Orderly,

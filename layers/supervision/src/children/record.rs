@@ -10,7 +10,10 @@ use std::sync::Arc;
 
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::platform::Instant;
-use zctor_runtime::internals::{AnyActor, AnyChild, Arguments, Entry, ON_THE_CHILD, States};
+use zctor_runtime::internals::{
+    AnyActor, AnyChild, Arguments, ChildSettings, Core, Entry, Factories, ON_THE_CHILD, State,
+    States, tracker,
+};
 use zctor_runtime::{ChildName, ExitKind};
 
 use crate::children::info::{ChildInfo, ChildState};
@@ -52,6 +55,27 @@ pub(crate) enum StateOrigin {
 }
 
 impl StateOrigin {
+    /// Makes the next state of a child, unless the child is left out. None if its only state is used up.
+    pub(crate) fn make_state(
+        &mut self,
+        actor: &Core,
+        declaration: &'static str,
+        factories: &mut dyn Factories,
+    ) -> Option<(ChildSettings, Option<State>)> {
+        // What the factory spawns is for the child, and so must outlive the child in a shutdown.
+        tracker::spawn_for(actor.system_address(), actor.id, || {
+            let child = match self {
+                StateOrigin::Declared(index) => &mut factories.child(declaration, *index, None),
+                StateOrigin::Dynamic(arguments) => {
+                    &mut factories.child(declaration, 0, Some(arguments.give()?))
+                }
+                StateOrigin::Given(child) => child,
+            };
+            let state = child.next_state();
+            (state.is_some() || child.settings.is_ignored).then(|| (child.settings.clone(), state))
+        })
+    }
+
     /// Returns the start arguments, or the `Child` that was given, unless they are used up.
     pub(crate) fn into_any(self, spec: &ChildSpec) -> Option<Box<dyn Any + Send>> {
         match self {

@@ -171,7 +171,7 @@ impl ChildTable {
         next
     }
 
-    /// Returns true if the supervisor exits permanently, and so restarts no child.
+    /// Returns true if the supervisor exits permanently.
     pub(crate) fn is_closed(&self) -> bool {
         lock(&self.queue).stage == QueueState::Closed
     }

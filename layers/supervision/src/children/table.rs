@@ -17,6 +17,7 @@ use zctor_runtime::internals::{AnyActor, SystemInner, Wait, Waiter};
 use zctor_runtime::{ActorLabel, ChildName, ExitKind, Stats};
 
 use crate::children::info::{ChildInfo, ChildState};
+use crate::children::last_restarts::LastState;
 use crate::children::parent_link::ParentLink;
 use crate::children::queue::Queue;
 use crate::children::record::{ChildRecord, Key, StateOrigin};
@@ -34,6 +35,8 @@ pub struct ChildTable {
     pub restart_times: Mutex<RestartTimes>,
     /// The engine of the supervisor, between two polls. It is never dropped under this lock.
     pub(crate) engine: Mutex<Option<Box<dyn AnyEngine>>>,
+    /// The state of the supervisor after its last stop. It is never dropped under this lock.
+    pub(super) last_state: Mutex<Option<LastState>>,
     /// The child that the supervisor has last waited for while it stopped itself, for the deadlock search.
     pub(crate) last_stopped: Mutex<Option<Weak<dyn AnyActor>>>,
     /// The supervisor starts all children before it stops: see
@@ -129,6 +132,7 @@ impl ChildTable {
             records: Mutex::default(),
             restart_times: Mutex::default(),
             engine: Mutex::new(None),
+            last_state: Mutex::new(None),
             last_stopped: Mutex::new(None),
             starts_before_stop: AtomicBool::new(false),
             gave_up: AtomicBool::new(false),

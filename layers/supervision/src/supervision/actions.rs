@@ -11,7 +11,7 @@ use zctor_executor::timer_queue::TimerId;
 use zctor_executor::util::catch_panic;
 use zctor_runtime::internals::{
     AnyActor, Cause, ChildSettings, Core, Factories, LoopEnd, NextChild, NotRegistered, POOL_SIZES,
-    State, StopChildren, made, task, tracker,
+    State, StopChildren, made, task,
 };
 use zctor_runtime::{ActorLabel, ChildName, Crash, EventKinds, ExitReason, Failure, Place};
 
@@ -21,7 +21,7 @@ use crate::children::in_tree::prepare;
 use crate::children::info::ChildState;
 use crate::children::options::Restart;
 use crate::children::queue::{Cost, Request};
-use crate::children::record::{Key, StateOrigin};
+use crate::children::record::Key;
 use crate::children::root;
 use crate::children::settings::unusable;
 use crate::children::spec::ChildSpec;
@@ -90,12 +90,7 @@ impl Engine {
             return Ok(());
         };
         // The factory is the user's code, and is called without a lock.
-        // What it spawns is for the child, and so must outlive the child in a shutdown.
-        let make = || {
-            tracker::spawn_for(actor.system_address(), actor.id, || {
-                make_state(&mut origin, declaration, factories)
-            })
-        };
+        let make = || origin.make_state(&actor, declaration, factories);
         let made = match catch_unwind(AssertUnwindSafe(make)) {
             Ok(made) => made.ok_or(ExitReason::Shutdown),
             Err(payload) => {
@@ -309,23 +304,6 @@ impl Engine {
             }
         }))
     }
-}
-
-/// Makes the next state of a child, unless the child is left out. None if its only state is used up.
-fn make_state(
-    origin: &mut StateOrigin,
-    declaration: &'static str,
-    factories: &mut dyn Factories,
-) -> Option<(ChildSettings, Option<State>)> {
-    let child = match origin {
-        StateOrigin::Declared(index) => &mut factories.child(declaration, *index, None),
-        StateOrigin::Dynamic(arguments) => {
-            &mut factories.child(declaration, 0, Some(arguments.give()?))
-        }
-        StateOrigin::Given(child) => child,
-    };
-    let state = child.next_state();
-    (state.is_some() || child.settings.is_ignored).then(|| (child.settings.clone(), state))
 }
 
 /// Begins the next incarnation of a child: in its paused task, or in a new one. Returns the end of

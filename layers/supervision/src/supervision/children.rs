@@ -84,6 +84,10 @@ impl Children for Supervised {
         Engine::end(actor)
     }
 
+    fn keep_state(&self, actor: &Core, state: Box<dyn Factories + Send>) {
+        self.0.keep_state(actor, state);
+    }
+
     fn begin_stop(&self, goes_on: bool) -> Vec<NextChild> {
         let table = &self.0;
         // The engine of a supervisor that was killed or has crashed.
@@ -92,9 +96,11 @@ impl Children for Supervised {
         // Before the children stop, because one of them may wait for the answer to a command.
         if goes_on {
             table.pause();
+            // A restart may have been ordered just after the stop.
+            table.drop_last_state();
         } else {
             table.close(QueueState::Closed);
-            // Those that wait for a restart end immediately.
+            // Those that wait for a restart end immediately, or restart for their queues.
             table.wake_paused();
         }
         table.stop_order(goes_on)
@@ -102,6 +108,7 @@ impl Children for Supervised {
 
     fn waits_for(&self, child: Option<Weak<dyn AnyActor>>) {
         *lock(&self.0.last_stopped) = child;
+        self.0.drop_unneeded_state();
     }
 
     fn stopping_child(&self) -> Option<Arc<dyn AnyActor>> {

@@ -384,7 +384,8 @@ impl Engine {
         }
     }
 
-    pub(super) fn begin_plan(&mut self, input: Input, supervisor: &Core) {
+    pub(super) fn begin_plan(&mut self, mut input: Input, supervisor: &Core) {
+        self.grant_last_restart(&mut input);
         self.may_be_interrupted = matches!(&input, Input::Command(it) if !it.is_start())
             && self.table.supervision().rules.strategy == Strategy::OneForOne;
         match input {
@@ -433,6 +434,33 @@ impl Engine {
     fn stays_down(&self, child: Key) -> bool {
         let is_final = || self.table.record(child, |it| it.actor.is_final()) == Some(true);
         self.is_stopping() || self.table.system.is_shutting_down() && is_final()
+    }
+
+    /// Applies the rule of `children/last_restarts.rs` from the start of a stop or a shutdown, because a supervisor that
+    /// gives up then is not restarted. Only the stop has no time for a backoff.
+    fn grant_last_restart(&mut self, input: &mut Input) {
+        let is_stopping = self.is_stopping();
+        let (child, cost) = match input {
+            Input::Exited { child, cost, .. } => (*child, Some(cost)),
+            Input::Due { child, .. } if is_stopping => (*child, None),
+            _ => return,
+        };
+        if (is_stopping || self.table.system.is_shutting_down())
+            && let Some(actor) = self.table.record(child, |it| Arc::clone(&it.actor))
+            && let Some(link) = actor.parent_link().filter(|_| !actor.is_final())
+            && link.takes_last_restart(&self.table, &*actor)
+        {
+            if is_stopping {
+                self.orderly.insert(child, ());
+            }
+            if let Some(cost) = cost {
+                *cost = if is_stopping {
+                    Cost::Orderly
+                } else {
+                    Cost::Repeated
+                };
+            }
+        }
     }
 
     /// Returns true if the supervisor was told to stop, and no next state of it needs the children.

@@ -127,6 +127,9 @@ pub trait Children: Any + Send + Sync {
     /// Returns the end of the incarnation, if the children have decided it.
     fn loop_end(&self, actor: &Core) -> Option<LoopEnd>;
 
+    /// The actor has stopped permanently and in order. Takes its state, whose factories its children may need.
+    fn keep_state(&self, actor: &Core, state: Box<dyn Factories + Send>);
+
     /// The incarnation has ended. Returns the children to stop, which keep their messages if `goes_on` is true.
     fn begin_stop(&self, goes_on: bool) -> Vec<NextChild>;
 
