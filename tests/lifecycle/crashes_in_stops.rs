@@ -254,6 +254,26 @@ fn restart_during_a_stop_needs_no_budget() {
 }
 
 #[test]
+fn crashes_early_in_a_shutdown_cost_neither_the_budget_nor_a_later_queue() {
+    simulate(async |scene| {
+        let state = DeskState(scene.script("orders"), Box::new(|| ()));
+        let desk = Desk::start(&scene.system, state).await.unwrap();
+        let busy = scene.cache(scene.script("busy"));
+        busy.run(scene.work(2 * SECOND, "done")).unwrap();
+        let requests = async {
+            for _ in 0..6 {
+                scene.system.sleep(100 * MS).await;
+                desk.orders().run(disk_is_full()).unwrap();
+            }
+            scene.system.sleep(100 * MS).await;
+            queue_rows(&scene, &desk.orders(), QUIET, 10);
+        };
+        join(scene.shut_down(), requests).await;
+        assert_eq!(scene.count("row"), 10);
+    });
+}
+
+#[test]
 fn factory_that_blocks_does_not_hang_the_shutdown() {
     within(120, || {
         let builder = System::builder().quiet().shutdown_limit(500 * MS);

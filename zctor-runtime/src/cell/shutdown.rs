@@ -118,8 +118,13 @@ impl Core {
 
     /// Returns true if the supervisor of this child must not stop it yet, because younger actors may still need it.
     pub(crate) fn waits_for_turn(&self) -> bool {
-        // A paused child exits or restarts by itself.
-        let may_run = !self.has_ended() && !self.is_reserved();
+        // A paused child of a supervisor that has stopped exits or restarts by itself.
+        let is_on_its_own = || {
+            self.supervised_by()
+                .is_some_and(|it| it.is_supervisor_ending())
+        };
+        let may_run =
+            !self.is_settled() || self.is_paused() && !self.has_ended() && is_on_its_own();
         !self.has_flag(HAS_TURN) && may_run && self.is_in_ordered_tree()
     }
 

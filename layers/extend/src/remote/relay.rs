@@ -204,7 +204,7 @@ where
                 Err(end) => return end,
             };
             let has_left = target.cell().proxy().is_some_and(|it| it.feed.is_leaving());
-            // After the last stop only a crash is restarted, so the relay itself finds a node for the rest of its queue.
+            // A restart may not follow the last stop, so the relay itself finds a node for the rest of its queue.
             let is_gone = has_left || matches!(reason, ExitReason::NodeLeft(_));
             if !(is_gone && cell.is_final() && cell.queued() > 0) {
                 // A move to another node does not count against the restart budget. So a target that was dead from

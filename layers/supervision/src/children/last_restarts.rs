@@ -29,21 +29,31 @@ pub(crate) struct LastState {
 /// Limits these restarts for one child.
 #[derive(Default)]
 pub(super) struct Tries {
-    /// The length of the queue at the previous one.
+    /// The length of the queue at the previous restart.
     queued: usize,
     without_progress: u32,
+    is_final: bool,
+    /// The restart after the current exit was granted, but may still wait for its backoff.
+    pub(super) is_granted: bool,
 }
 
 impl Tries {
     /// Counts a restart. Returns false if it is one too many.
-    pub(super) fn charge(&mut self, queued: usize, max_restarts: u32) -> bool {
-        let has_shrunk = queued < std::mem::replace(&mut self.queued, queued);
-        self.without_progress += u32::from(!has_shrunk);
-        has_shrunk || self.without_progress <= max_restarts.min(TRIES)
+    pub(super) fn charge(&mut self, queued: usize, is_final: bool, max_restarts: u32) -> bool {
+        // The queue may have grown until the child was told to stop, and can only shrink from then on.
+        if is_final && !std::mem::replace(&mut self.is_final, true) {
+            self.without_progress = 0;
+        }
+        if !self.is_granted {
+            let has_shrunk = queued < std::mem::replace(&mut self.queued, queued);
+            self.without_progress += u32::from(!has_shrunk);
+            self.is_granted = has_shrunk || self.without_progress <= max_restarts.min(TRIES);
+        }
+        self.is_granted
     }
 }
 
-/// Only such a crash is worth a restart during a stop. A start that has failed would probably fail again, or hang.
+/// No other crash is worth a restart during a stop, because a start that has failed would probably fail again, or hang.
 pub(super) fn is_crash_of_handler(reason: &ExitReason) -> bool {
     matches!(reason, ExitReason::Crashed(crash) if matches!(crash.place(), Place::Message(_)))
 }

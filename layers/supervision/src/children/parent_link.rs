@@ -61,7 +61,7 @@ struct Current {
     /// No plan waits for this start, so the child reports it: see `supervision/lone_starts.rs`.
     starts_alone: bool,
     cost: Cost,
-    /// The last incarnation has ended after the supervisor was told to stop.
+    /// The last incarnation has ended in a shutdown, or after the supervisor was told to stop.
     has_ended_late: bool,
     tries: Tries,
 }
@@ -221,7 +221,10 @@ impl Restarter for ParentLink {
         let supervisor = self.supervisor.upgrade();
         let is_late = supervisor.is_some_and(|it| it.mailbox_state().is_closed())
             || self.is_supervisor_ending();
-        lock(&self.current).has_ended_late = is_late;
+        let mut current = lock(&self.current);
+        current.has_ended_late = is_late || actor.system.is_shutting_down();
+        current.tries.is_granted = false;
+        drop(current);
         // From here on the next incarnation may begin, also before the report is sent.
         actor.set_flags(PAUSED);
         if let Some(report) = report {
@@ -250,18 +253,24 @@ impl ParentLink {
         (can_restart && child.id == actor.id).then_some((table, child))
     }
 
-    /// Returns true, and counts the restart, if a handler has crashed and messages are queued, or later siblings may still
-    /// send some. Called during a stop or a shutdown.
+    /// Returns true, and counts the restart, if the child needs a state during a stop or a shutdown.
     pub(crate) fn takes_last_restart(&self, table: &ChildTable, child: &dyn AnyActor) -> bool {
         if !table.has_last_restarts(self.key) || child.has_flag(KILLED) {
             return false;
         }
         let (queued, budget) = (child.queued(), table.supervision().rules.max_restarts);
         let current = &mut *lock(&self.current);
-        let previous = current.previous.as_ref();
-        previous.is_some_and(|it| is_crash_of_handler(it.reason()))
-            && (queued > 0 || current.has_ended_late && !child.is_final())
-            && current.tries.charge(queued, budget)
+        let is_final = child.is_final();
+        let is_needed = match current.previous.as_ref().map(Exit::reason) {
+            // Later siblings may still send messages.
+            Some(reason) if is_crash_of_handler(reason) => {
+                queued > 0 || current.has_ended_late && !is_final
+            }
+            // A relay moves to another node.
+            Some(ExitReason::NodeLeft(_)) => queued > 0,
+            _ => queued > 0 && self.is_relay() && current.cost == Cost::Orderly,
+        };
+        is_needed && current.tries.charge(queued, is_final, budget)
     }
 
     fn restart_in_last_stop(&self, actor: &Core) -> Option<MessageLoop> {
@@ -274,7 +283,8 @@ impl ParentLink {
             return None;
         }
         self.incarnations.fetch_add(1, AcqRel);
-        (current.phase, current.starts_alone) = (StartPhase::Starting, false);
+        current.phase = StartPhase::Starting;
+        (current.starts_alone, current.cost) = (false, Cost::Charged);
         drop(current);
         // A kill and a closed mailbox stay, because they may be the supervisor's.
         let over = FAILED | FAILED_EARLY | ENDING | SUSPENDED | PAUSED;

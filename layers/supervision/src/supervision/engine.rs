@@ -436,12 +436,12 @@ impl Engine {
         self.is_stopping() || self.table.system.is_shutting_down() && is_final()
     }
 
-    /// Applies the rule of `children/last_restarts.rs` from the start of a stop or a shutdown, because a supervisor that
-    /// gives up then is not restarted. Only the stop has no time for a backoff.
+    /// Applies the rule of `children/last_restarts.rs` from the start of a stop or a shutdown, because giving up would then
+    /// drop the queues of all children. Only the stop has no time for a backoff.
     fn grant_last_restart(&mut self, input: &mut Input) {
         let is_stopping = self.is_stopping();
         let (child, cost) = match input {
-            Input::Exited { child, cost, .. } => (*child, Some(cost)),
+            Input::Exited { child, cost, .. } if *cost != Cost::Orderly => (*child, Some(cost)),
             Input::Due { child, .. } if is_stopping => (*child, None),
             _ => return,
         };

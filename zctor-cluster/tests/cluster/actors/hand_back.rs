@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join;
 use zctor::prelude::*;
+use zctor::supervising::Task;
 use zctor::{ActorPool, Batch, PoolOf};
 use zctor_cluster::Cluster;
 
@@ -343,6 +344,45 @@ fn transient_child_hands_back_if_its_node_leaves() {
         net.pass(SECOND * 3 / 2);
         b.leave().wait()?;
         net.pass(SECOND * 20);
+        assert_eq!(world.begun(), Vec::from_iter(0..20));
+        Ok(())
+    });
+}
+
+#[test]
+fn child_keeps_its_queue_through_a_crash_and_a_move_while_a_server_drains() {
+    #[supervisor]
+    enum App {
+        #[child]
+        Worker(Worker),
+        #[child(shutdown = "1m")]
+        Server(Task),
+    }
+    struct AppState(Cluster, Vec<&'static str>);
+    impl AppChildren for AppState {
+        fn worker(&mut self, _: &AppHandle) -> Child<Worker> {
+            self.0.child_on(self.1.pop().unwrap(), "worker", ())
+        }
+        fn server(&mut self, _: &AppHandle) -> Child<Task> {
+            let system = self.0.system().clone();
+            Task::child(|stop| async move {
+                stop.await;
+                system.sleep(SECOND * 30).await;
+                Ok(())
+            })
+        }
+    }
+    simulate(|net, a, b| {
+        let world = World::default();
+        [a, b].into_iter().for_each(|node| world.offer(node));
+        let app = App::start(a.system(), AppState(a.clone(), vec!["a", "b", "b"])).wait()?;
+        app.stop();
+        net.pass(SECOND);
+        app.worker().crash()?;
+        (0..20).try_for_each(|number| app.worker().job(number, SECOND))?;
+        net.pass(SECOND * 5 / 2);
+        b.leave().wait()?;
+        assert!(app.stopped().wait()?.is_orderly());
         assert_eq!(world.begun(), Vec::from_iter(0..20));
         Ok(())
     });

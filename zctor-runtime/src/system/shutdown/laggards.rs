@@ -58,8 +58,8 @@ pub(super) fn look(system: &SystemInner, actors: &[Actor]) {
     }
 }
 
-/// A child that is stopping leaves the reserve, or half of the time that it has `found`. A child that waits for its turn
-/// is due only after a long hang, because it has had no time to stop yet.
+/// A child that is stopping leaves the reserve, or half of `found`, the time that was left when it was first seen. A child
+/// that waits for its turn is due only after a long hang, because it has had no time to stop yet.
 fn is_due(stage: Stage, found: Duration, left: Duration, reserve: Duration) -> bool {
     let is_suspect = stage == Stage::Stopping || found > reserve * 3;
     is_suspect && left <= reserve.min(found / 2)
