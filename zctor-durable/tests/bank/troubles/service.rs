@@ -89,7 +89,8 @@ fn frozen_node_is_named() {
 #[ignore = "needs PostgreSQL"]
 fn crawler_of_unknown_orders_raises_no_alarm() {
     let shop = Shop::open(1);
-    let _crawler = Clients::start(&shop.nodes, 20, |number| {
+    // With more open requests it would overload a slow machine, and that alarm would be true.
+    let _crawler = Clients::with_limit(&shop.nodes, 20, 2, |number| {
         Request::get(format!("/orders/{}", 1_000_000 + number))
     });
     assert_no_alarm(&shop.nodes, Duration::from_secs(20));

@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use zctor_rig::bank::Node;
-use zctor_rig::http::Request;
+use zctor_rig::http::{Call, Request};
 use zctor_rig::proxy::Proxy;
 use zctor_rig::{Server, wait_until};
 
@@ -81,22 +81,33 @@ impl Shop {
     }
 }
 
-/// Sends requests to the nodes in turn, whether or not earlier ones are answered, until it is dropped.
+/// Sends requests to the nodes in turn, until it is dropped.
 pub struct Clients {
     _stop: mpsc::Sender<()>,
 }
 
 impl Clients {
+    /// Sends each request whether or not earlier ones are answered.
     pub fn start(nodes: &[Node], per_second: u32, request: fn(usize) -> Request) -> Clients {
+        Clients::with_limit(nodes, per_second, MAX_OPEN, request)
+    }
+
+    /// Skips a request while `max_open` others are unanswered.
+    pub fn with_limit(
+        nodes: &[Node],
+        per_second: u32,
+        max_open: usize,
+        request: fn(usize) -> Request,
+    ) -> Clients {
         let ports = Vec::from_iter(nodes.iter().map(Node::port));
         let (stop, stopped) = mpsc::channel();
         thread::spawn(move || {
             let (mut open, pause) = (Vec::new(), Duration::from_secs(1) / per_second);
             for (number, port) in ports.iter().cycle().enumerate() {
-                if open.len() < MAX_OPEN {
+                open.retain(|call: &Call| !call.is_answered());
+                if open.len() < max_open {
                     open.push(request(number).send(*port));
                 }
-                open.retain(|call| !call.is_answered());
                 if stopped.recv_timeout(pause) != Err(RecvTimeoutError::Timeout) {
                     return;
                 }
