@@ -292,7 +292,13 @@ async fn closing(system: SimSystem) {
     assert_eq!(over.is_err(), stuck, "{over:?}");
     if let Err(failure) = over {
         let error = failure.downcast_ref::<ShutdownError>().unwrap();
-        assert_eq!(error.killed(), [lobby.label()]);
+        // The hotel begins to stop once the lobby is found hung, which may leave less than its three timeouts.
+        let with_hotel = [hotel.label(), rooms[0].label(), lobby.label()];
+        let is_hotel_late = hung.iter().all(|it| *it) && error.killed() == with_hotel;
+        assert!(
+            is_hotel_late || error.killed() == [lobby.label()],
+            "{error}"
+        );
         assert_eq!(took, 10 * SECOND);
     }
     for ask in asks {
