@@ -338,6 +338,17 @@ fn call_that_never_ends_fails_when_it_has_itself_run_for_the_timeout() {
 }
 
 #[test]
+fn ask_that_is_slow_in_the_queue_and_in_its_handler_counts_once() {
+    let (sim, api, _) = start();
+    let _busy = api.sleep(4 * SECOND).send();
+    let left = sim.system().timeout(3 * SECOND, api.slow(3 * SECOND));
+    sim.block_on(left).unwrap().unwrap_err();
+    api.sleep(Duration::ZERO).wait().unwrap();
+    let metrics = api.breaker(ApiKind::Slow).unwrap().metrics();
+    assert_eq!((metrics.slow, metrics.window_failures), (1, 1));
+}
+
+#[test]
 fn hang_opens_a_breaker_with_slow_although_its_callers_leave() {
     let (sim, api, _) = start();
     for _ in 0..3 {

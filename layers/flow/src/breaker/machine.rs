@@ -333,7 +333,7 @@ impl BreakerMachine {
         now: Instant,
     ) -> Outcome {
         let last = match outcome {
-            _ if outcome == Outcome::Failure || self.is_slow(call, outcome, now) => &mut last.bad,
+            _ if self.is_bad(call, outcome, now) => &mut last.bad,
             Outcome::Success if self.state() == CircuitState::HalfOpen => &mut last.good,
             _ => return outcome,
         };
@@ -342,6 +342,10 @@ impl BreakerMachine {
         } else {
             outcome
         }
+    }
+
+    pub(crate) fn is_bad(&self, call: Admitted, outcome: Outcome, now: Instant) -> bool {
+        outcome == Outcome::Failure || self.is_slow(call, outcome, now)
     }
 
     fn is_slow(&self, call: Admitted, outcome: Outcome, now: Instant) -> bool {

@@ -58,6 +58,8 @@ struct State {
     sent: Sent,
     has_started: bool,
     has_caller_left: bool,
+    /// The breaker's term in which the call was counted as bad. An ask whose caller has left may still run after that.
+    was_bad_in: Option<u64>,
     /// The run of a handler whose outcome the call shares with others.
     run: Option<u64>,
     has_slot: bool,
@@ -211,6 +213,13 @@ impl Admission {
         if let Some((breaker, call)) = self.breaker().zip(call) {
             let outcome = outcome();
             breaker.step(|machine, now| {
+                let is_repeated = machine.is_bad(call, outcome, now)
+                    && spin_lock(&self.state).was_bad_in.replace(call.term) == Some(call.term);
+                let outcome = if is_repeated {
+                    Outcome::Ignored
+                } else {
+                    outcome
+                };
                 let last = &mut spin_lock(&self.row.last_runs);
                 let in_run = run.map(|run| machine.outcome_in_run(call, outcome, run, last, now));
                 machine.settle(call, in_run.unwrap_or(outcome), now);

@@ -4,7 +4,8 @@
 //! The actor counts it when it sends the reply, because it would otherwise start further asks before a caller has read
 //! the failure that opens the breaker. If the caller stops waiting, a timer counts a call that does not end in time.
 //! An ask that has not started counts only if the service has been silent: see [`Admission::judge_silence`]. If it runs
-//! after its caller has left, its result moves the breaker too, so that a backlog of such asks can open it.
+//! after its caller has left, its result moves the breaker too, so that a backlog of such asks can open it. But no ask
+//! is two of the failures that open it.
 //!
 //! A breaker ignores results that say nothing about the health of the service: the actor has stopped, or its mailbox
 //! is full. A dropped reply is a failure, and so is any error of a forwarded ask.
