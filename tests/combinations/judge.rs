@@ -286,7 +286,18 @@ impl<'a> Judge<'a> {
             .iter()
             .any(|it| call.message.has(it));
         let may_be_held = self.has(Message::Close);
-        !has_option && !may_be_held && !self.history.program().is_bounded() && call.attempts == 1
+        let may_be_refused = self.history.program().is_bounded() || self.may_have_timed_out(call);
+        !has_option && !may_be_held && !may_be_refused && call.attempts == 1
+    }
+
+    /// Returns true if a handler was still running when the enum's timeout for the call expired.
+    fn may_have_timed_out(&self, call: &Call) -> bool {
+        let deadline = call.sent + Duration::from_millis(500);
+        let runs_then = |other: &Call| {
+            (other.runs.iter())
+                .any(|run| (run.began..=run.began + other.job.takes).contains(&deadline))
+        };
+        self.history.program().options.contains("500ms") && self.calls.iter().any(runs_then)
     }
 
     fn callers_who_left(&mut self) {
@@ -468,7 +479,12 @@ impl<'a> Judge<'a> {
                 // A call is judged by its own duration, and not by its time in the mailbox.
                 let is_slow = |call: &&Call| call.job.takes > SLOW && !call.runs.is_empty();
                 let slow = calls().filter(is_slow).count() as u64;
-                let unstarted = calls().filter(|call| call.runs.is_empty()).count() as u64;
+                // An ask whose caller leaves it in the queue is judged then, by the silence of the service.
+                let is_unstarted = |call: &&Call| {
+                    let is_late = |run: &Run| call.left().is_some_and(|left| left <= run.began);
+                    !is_slow(call) && call.runs.iter().all(is_late)
+                };
+                let unstarted = calls().filter(is_unstarted).count() as u64;
                 self.expect(
                     (slow..=slow + unstarted).contains(&metrics.slow),
                     "4: a call is slow by its own duration, even without its caller",
